@@ -9,7 +9,7 @@ known_seeds() {
   for story in wedding fire friend seeding uplinks thief-month tight editing bucket bucket-thief first-upload; do
     target/release/simulations run --scenario "simulations/scenarios/$story.toml" --seeds 2
   done
-  target/release/simulations run --seeds 12 --hours 0.02
+  target/release/simulations run --seeds 12
 }
 
 # A seed that fails prints the command that plays it again. One that never ends has failed, too.
@@ -17,7 +17,7 @@ fresh_seeds() {
   local first
   first=$(date +%s)
   echo "seeds from $first on"
-  timeout 900 target/release/simulations run --from "$first" --seeds 200 --hours 0.15 || {
+  timeout 3600 target/release/simulations run --from "$first" --seeds 200 || {
     echo "A fresh seed failed. The bug may be older than this change: fix it, and add the seed to simulations/seeds.toml."
     return 1
   }

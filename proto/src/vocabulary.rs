@@ -93,6 +93,13 @@ words!(Media, "medium", "ssd, hdd, usb, nas, cloud, tape, optical", {
     Ssd = "ssd", Hdd = "hdd", Usb = "usb", Nas = "nas", Cloud = "cloud", Tape = "tape", Optical = "optical",
 });
 
+impl Media {
+    /// Whether such a drive is often unplugged on purpose.
+    pub fn is_removable(self) -> bool {
+        matches!(self, Self::Usb | Self::Tape | Self::Optical)
+    }
+}
+
 /// A place that can burn down. Kept as it was typed; compared with case and spaces folded. Shared, for every volume has one.
 #[derive(Clone)]
 pub struct Site {

@@ -15,17 +15,20 @@ type Truth<'a> = (&'a Book, &'a [Machine], &'a BTreeMap<VolumeId, Drive>);
 
 impl Checkers {
     /// The shards of `roll` on which machine `number` may rely, but for one. Among them are those that a fault took from
-    /// another machine since `unknown`, until it hears so. Not among them are those that it gave up just before a power cut.
+    /// another machine since `unknown`, until it hears so. When it frees a staged one, those on its drives of which it has no
+    /// record are not: a power cut or a restored home has left them.
     pub(super) fn knowable(
         &self,
         (book, machines, drives): Truth,
         number: usize,
         roll: RollId,
         without: Option<(VolumeId, Hash)>,
+        was_staged: bool,
         unknown: u64,
     ) -> Option<RollView> {
         let (machine, entry) = (&machines[number], book.rolls.get(&roll)?);
         let claims = machine.node().map(|node| node.manifest().holdings(&roll)).unwrap_or_default();
+        let is_freed = |volume, hash| self.staged.get(&(number, volume, hash)) == Some(&machine.life);
         let mut view = book.view(roll, drives.values(), without, Some(unknown))?;
         for (coding, view) in entry.codings.values().zip(&mut view.codings) {
             for (index, hash) in (0u8..).zip(&coding.shards) {
@@ -33,8 +36,7 @@ impl Checkers {
                     let holding = Holding { index: index.into(), volume };
                     let claim = claims.get(&coding.coding).and_then(|held| held.get(&volume));
                     if !claim.is_some_and(|indexes| indexes.contains(&index)) {
-                        if self.staged.get(&(number, volume, *hash)).is_some_and(|life| *life < machine.life)
-                        {
+                        if was_staged && drive.home == number && !is_freed(volume, *hash) {
                             view.holdings.retain(|held| *held != holding);
                         }
                     } else if drive.home != number
@@ -57,7 +59,6 @@ pub(super) fn is_missed(
     number: usize,
     volume: VolumeId,
     (with, without): (RollView, RollView),
-    unknown: u64,
 ) -> bool {
     let (node, roll) = (machines[number].node(), with.roll);
     let laid_out = node.and_then(|node| node.manifest().laid_out(&roll));
@@ -71,16 +72,6 @@ pub(super) fn is_missed(
     let is_here = |volume: &VolumeId| {
         is_open(volume) && drives.get(volume).is_some_and(|drive| drive.at == Some(number))
     };
-    // A machine that was off cannot know for how long a drive of its own has been dead, and gives it the usual grace.
-    let has_just_died = |volume: &VolumeId| {
-        drives.get(volume).is_some_and(|drive| drive.dead && drive.home == number)
-            && machines[number]
-                .running()
-                .is_some_and(|it| it.awake_since() > unknown && it.node.volume_counts(volume))
-    };
-    if layout.volumes.iter().any(has_just_died) {
-        return false;
-    }
     let only = |mut view: RollView| {
         for (coding, view) in entry.codings.keys().zip(&mut view.codings) {
             view.holdings.retain(|held| {

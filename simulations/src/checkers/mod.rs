@@ -253,14 +253,15 @@ impl Checkers {
             return;
         }
         let unknown = now.saturating_sub(tolerance(&machine.settings));
-        let was_staged = self.staged.remove(&(number, volume, hash)).is_some();
-        let knowable = |without| self.knowable((book, machines, drives), number, roll, without, unknown);
+        let was_staged = self.staged.get(&(number, volume, hash)) == Some(&machine.life);
+        let knowable =
+            |without| self.knowable((book, machines, drives), number, roll, without, was_staged, unknown);
         let (Some(with), Some(without)) = (knowable(None), knowable(Some((volume, hash)))) else { return };
+        self.staged.remove(&(number, volume, hash));
         let topology = Topology::new(drives.values().map(|drive| view(drive, machines)));
         let meets = |view: &RollView| evaluate_roll(&topology, &book.floor, view).met();
         let breaks_rule = meets(&with) && !meets(&without);
-        if was_staged && freed::is_missed((book, machines, drives), number, volume, (with, without), unknown)
-        {
+        if was_staged && freed::is_missed((book, machines, drives), number, volume, (with, without)) {
             let (of, index, on) = (roll.short(), file.index, volume.short());
             let (there, counted) =
                 (lying(drives, machines, roll), machine.node().map(|node| counted(node, &roll)));

@@ -83,7 +83,7 @@ impl Drive {
 
     /// It can be plugged out: one that died looks like one that travels, until its people say so.
     pub fn is_removable(&self) -> bool {
-        matches!(self.media, Media::Usb | Media::Tape | Media::Optical)
+        self.media.is_removable()
     }
 
     /// Whether a provider refuses to erase this file.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::{BucketInfo, Grace, Leaver, Roll, VolumeInfo};
-use safelight_proto::vocabulary::{Media, Role, Site};
+use safelight_proto::vocabulary::{Role, Site};
 
 use crate::node::facts::pool::{Inputs, Pool, VolumeStatus};
 use crate::node::state::State;
@@ -47,13 +47,11 @@ impl State {
             let proven = self.manifest().last_proven(volume).map_or(0, |at| credible(at.millis()));
             return proven.saturating_add(self.settings().audit_period.saturating_mul(2));
         }
-        match info.media {
-            Media::Usb | Media::Tape | Media::Optical => {
-                let verified = self.manifest().scrubbed(volume).map_or(info.absent, |(at, _)| at.millis());
-                credible(verified.max(info.since)).saturating_add(TRUST_PERIOD_MS)
-            }
-            _ => credible(info.absent).saturating_add(grace.node),
+        if !info.media.is_removable() {
+            return credible(info.absent).saturating_add(grace.node);
         }
+        let verified = self.manifest().scrubbed(volume).map_or(info.absent, |(at, _)| at.millis());
+        credible(verified.max(info.since)).saturating_add(TRUST_PERIOD_MS)
     }
 
     /// Whether this node, which has `volume` open, is to say again that it is here: another has said so since, and has not

@@ -24,11 +24,7 @@ pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
     let Some((layout, _)) = cx.manifest().laid_out(&roll) else { return };
     let holdings = cx.manifest().holdings(&roll);
     let Some(held) = holdings.get(&layout.coding) else { return };
-    let is_doubtful = |volume: &VolumeId| {
-        let may_be_gone = |host| !cx.has_answered(&host) || cx.is_overdue(cx.care_grace(), &host);
-        cx.manifest().host_of(volume).is_some_and(may_be_gone) && cx.volume_counts(volume)
-    };
-    if layout.volumes.iter().any(|volume| held.contains_key(volume) && is_doubtful(volume)) {
+    if layout.volumes.iter().any(|volume| held.contains_key(volume) && is_doubtful(cx, volume)) {
         return;
     }
     let arrived = |index: u8| {
@@ -54,6 +50,14 @@ pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
             cx.emit(Effect::Unlink(volume, shard.hash));
         }
     }
+}
+
+/// Whether `volume` counts only because its grace period is not over, and may well be gone.
+fn is_doubtful(state: &State, volume: &VolumeId) -> bool {
+    let Some((host, info)) = state.manifest().volume(volume) else { return false };
+    let is_silent = !state.has_answered(&host) || state.is_overdue(state.care_grace(), &host);
+    let is_missing = info.absent != 0 && !info.media.is_removable();
+    (is_silent || is_missing) && state.volume_counts(volume)
 }
 
 /// Whether the roll keeps its rule without this shard: by what lies where the layout wants it and by what else is here.
