@@ -11,10 +11,9 @@ use crate::node::state::Writer;
 impl Writer<'_> {
     /// Opens a volume. After a crash between ledger and records, or with a restored record store, the ledger is the truth.
     pub(crate) fn open_volume(&mut self, volume: VolumeId, shards: Vec<Shard>) {
-        let rolls: BTreeSet<RollId> = shards.iter().map(|shard| shard.roll).collect();
         self.state.mark_all();
         self.state.ledger.open(volume, shards);
-        self.declare(volume, rolls);
+        self.declare_volume(volume);
     }
 
     pub(crate) fn close_volume(&mut self, volume: &VolumeId) {
@@ -72,9 +71,21 @@ impl Writer<'_> {
 
     /// Publishes the holdings of all open volumes again: changes made while this node was no member reached nobody.
     pub(super) fn declare_all(&mut self) {
-        for (volume, shards) in self.ledger().clone() {
-            self.declare(volume, BTreeSet::from_iter(shards.values().map(|shard| shard.roll)));
+        for volume in Vec::from_iter(self.ledger().keys().copied()) {
+            self.declare_volume(volume);
         }
+    }
+
+    /// Declares all that `volume` holds, and withdraws claims that the ledger lacks. Those come back from others after the
+    /// home was restored from a backup, and no scrub would ever check them.
+    fn declare_volume(&mut self, volume: VolumeId) {
+        let claimed = self.manifest.entries().filter_map(|(_, entry)| match &entry.body {
+            Body::Holding(claim) if entry.author == self.id() && claim.volume == volume => Some(claim.roll),
+            _ => None,
+        });
+        let held = self.ledger().get(&volume).into_iter().flatten().map(|(_, shard)| shard.roll);
+        let rolls: BTreeSet<RollId> = held.chain(claimed).collect();
+        self.declare(volume, rolls);
     }
 
     pub(crate) fn drop_shard(&mut self, volume: VolumeId, hash: Hash) {
