@@ -31,6 +31,14 @@ fn shut_out(cluster: &Cluster, node: &str, removed: &str, id: &Value) {
     assert!(volumes.iter().all(|volume| volume["node"] != *id), "{status:#}");
 }
 
+fn studio_and_laptop() -> Cluster {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["hdd"]);
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    cluster
+}
+
 #[test]
 fn a_stolen_vault_stays_shut_out_after_a_fire() {
     let mut cluster = Cluster::three_sites();
@@ -120,10 +128,7 @@ fn a_removed_vault_is_made_up_for_and_cannot_come_back() {
 
 #[test]
 fn a_card_that_only_a_vault_knew_outlasts_the_removal_of_its_laptop() {
-    let mut cluster = Cluster::new();
-    cluster.found("studio", &["hdd"]);
-    cluster.join_studio("laptop", &["ssd"]);
-    cluster.start("laptop");
+    let mut cluster = studio_and_laptop();
     cluster.join("friend", &["nas", "usb"]);
     for node in ["studio", "laptop", "friend"] {
         cluster.until_online(node, 3);
@@ -154,10 +159,7 @@ fn a_card_that_only_a_vault_knew_outlasts_the_removal_of_its_laptop() {
 
 #[test]
 fn a_vault_that_only_a_stolen_laptop_knew_is_named_and_its_photos_come_back() {
-    let mut cluster = Cluster::new();
-    cluster.found("studio", &["hdd"]);
-    cluster.join_studio("laptop", &["ssd"]);
-    cluster.start("laptop");
+    let mut cluster = studio_and_laptop();
     cluster.until_online("laptop", 2);
     cluster.until_online("studio", 2);
     cluster.stop("studio");
@@ -197,14 +199,24 @@ fn a_vault_that_only_a_stolen_laptop_knew_is_named_and_its_photos_come_back() {
     cluster.start("friend");
     cluster.introduce("studio", "friend");
     cluster.until("friend", "it knows that it was removed", knows_that_it_was_removed);
+
+    // It joins anew with a drive whose work the library still lacks.
+    cluster.stop("friend");
+    let drive = format!("{},media=nas", nas.display());
+    let join =
+        words!["join", cluster.invite("studio"), "--name", "again", "--site", "friend", "--volume", drive];
+    cluster.ask("again", &join).done();
+    cluster.start("again");
+    cluster.until("studio", "it knows the drive", |status| status["volumes"][1].is_object());
+    cluster.ask("studio", &words!["retire", "again"]).done();
+    let status = cluster
+        .until("studio", "it warns", |status| status["warnings"].to_string().contains("is not retired"));
+    assert!(!status["nodes"].to_string().contains("retired"), "{status:#}");
 }
 
 #[test]
 fn a_removed_studios_photos_stay_and_so_do_those_it_let_in() {
-    let mut cluster = Cluster::new();
-    cluster.found("studio", &["hdd"]);
-    cluster.join_studio("laptop", &["ssd"]);
-    cluster.start("laptop");
+    let mut cluster = studio_and_laptop();
     cluster.join("friend", &["nas"]);
     let code = cluster.invite("laptop");
     cluster.join_with("cloud", &code, &["cloud"]).done();

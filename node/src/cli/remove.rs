@@ -107,7 +107,7 @@ pub(super) fn page(document: &RemovalDoc) -> String {
 
 fn stays(document: &RemovalDoc) -> String {
     let mut text =
-        "Photos that it took in stay in your library. What is on its drives counts no longer.\n".to_owned();
+        "Photos that your library has from it stay. What is on its drives counts no longer.\n".to_owned();
     if !document.let_in.is_empty() {
         let names = some(&document.let_in);
         text.push_str(&format!("It had let in {names}, and they stay. Remove any that you do not know.\n"));

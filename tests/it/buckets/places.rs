@@ -127,6 +127,7 @@ fn capacity_hours_and_the_upload_limit_hold_and_requests_are_counted() {
     cluster.ask("studio", &words!["config", "limit.hours", "none"]).done();
     cluster.until_safe("studio", "Film");
     assert!(begun.elapsed() > Duration::from_secs(14), "the limit holds");
+    cluster.until_safe("studio", "Next");
     cluster.stop("studio");
     cluster.start("studio");
     eventually(|| {

@@ -15,8 +15,8 @@ pub fn cut_off(node: &Node) -> Vec<Notice> {
         notice!(
             "member-cut-off",
             "{} is shut out, because the computer that had let it in was removed. If it is yours, its drives may have \
-             photos that your library lacks. Add them on a studio (`{}`), or read them with `{}`. After that, or if it is not \
-             yours, run this on a studio: {}",
+             photos that your library lacks. Take no cards in there. Add its drives on a studio (`{}`), or read them with `{}`. \
+             Once that is done, or if it is not yours, run this on a studio: {}",
             public(&plain(name)),
             Step::AddVolume,
             Step::Salvage,

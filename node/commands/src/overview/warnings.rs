@@ -15,6 +15,7 @@ use safelight_engine::Engine;
 use safelight_engine::workers::drives::origin;
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::Leaver;
+use safelight_proto::vocabulary::Role;
 
 use super::local::Local;
 use super::volumes::{VolumeDoc, VolumeState, drive_name};
@@ -34,6 +35,7 @@ pub fn warnings(node: &Node, topology: &Topology, local: &Local) -> Vec<Notice> 
     warnings.extend(given_up(node));
     warnings.extend(unconfirmed_leavers(node));
     warnings.extend(kept_for_trash(node, local));
+    warnings.extend(kept_for_strays(node, local));
     warnings.extend(newcomers::waiting(node));
     warnings.extend(members::twins(node));
     warnings.extend(failing(node).map(|text| text.offering(Step::Volumes)));
@@ -327,6 +329,28 @@ fn unconfirmed_leavers(node: &Node) -> impl Iterator<Item = Notice> {
              it on. If this stays, look on that computer: {}",
             public(&node.name_of(id)),
             Step::Status.there()
+        )
+    })
+}
+
+/// A vault cannot tell whether its strays matter, so they are only told when its drive is to go. A studio lists its own.
+fn kept_for_strays(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
+    let kept = node.manifest().each_volume().filter(|(host, info)| {
+        let is_vault = node.manifest().members().get(host).is_some_and(|member| member.role == Role::Vault);
+        let is_plain = info.bucket.is_none() && info.carried_to.is_none();
+        is_vault
+            && is_plain
+            && info.has_strays
+            && node.is_leaving(&info.volume)
+            && !node.is_given_up(&info.volume)
+    });
+    kept.map(|(_, info)| {
+        notice!(
+            "kept-for-unknown-work",
+            "{} is not retired: it has older work that your library has not heard of, and may be its only copy. Do not \
+             erase it. Add it on a studio, which can tell whether you still need that: {}",
+            public(&drive_name(node, local, &info.volume)),
+            Step::AddVolume
         )
     })
 }

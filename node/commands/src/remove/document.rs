@@ -82,7 +82,7 @@ impl RemovalDoc {
     pub fn warning(&self) -> Option<&'static str> {
         self.may_hold_unknown_work.then_some(
             "Do not delete its bucket or erase its drives: they may hold work that your library does not have. Add them on \
-             this computer first.",
+             this computer first, unless you have done so.",
         )
     }
 }

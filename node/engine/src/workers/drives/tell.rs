@@ -12,7 +12,7 @@ use safelight_proto::id::VolumeId;
 use safelight_proto::limit;
 use safelight_proto::record::{Body, VolumeInfo};
 
-use super::strays::{Strays, has_unknown_cargo};
+use super::strays::has_strays;
 use crate::context::Engine;
 use crate::driver::Stopped;
 use crate::settings::inbox;
@@ -53,8 +53,7 @@ pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Resu
     engine.headroom.lock().insert(volume.id(), unused.unwrap_or(0).saturating_sub(usage.room));
     let used = usage.shards + usage.bad + usage.reserved;
     let marker = volume.marker();
-    let has_strays = Strays::on(engine, marker.volume).may_hold_work()
-        || carried_to.is_some() && has_unknown_cargo(engine, volume).await?;
+    let has_strays = has_strays(engine, volume, carried_to.is_some()).await?;
     let capacity = volume.capacity().unwrap_or(used + usage.room);
     let info = VolumeInfo {
         volume: marker.volume,
