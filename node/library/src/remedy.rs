@@ -109,14 +109,17 @@ pub fn advise(remedy: &Remedy) -> Notice {
             let whom = named(names, "any drive of this library that you can find");
             notice!("Turn on or plug in: {}.", public(&whom)).offering(Step::Nodes)
         }
-        Remedy::Await(names) => {
-            let whom = named(names, "the drives that are missing");
-            notice!(
-                "Turn on or plug in: {}. If it will not come back, say so with `{}`.",
-                public(&whom),
-                Step::Lost
-            )
-        }
+        Remedy::Await(names) if names.is_empty() => notice!(
+            "No drive is missing, but a studio needs free room to make new pieces. If `{}` shows its drives nearly full, make \
+             room there, raise their limit, or add a drive.",
+            Step::Volumes
+        ),
+        Remedy::Await(names) => notice!(
+            "Turn on or plug in: {}. If it will not come back, say so with `{}` for a computer, or `{}` for a drive.",
+            public(&named(names, "")),
+            Step::Lost,
+            Step::LostVolume { id: "ID".into() }
+        ),
         Remedy::Accept { vault } => notice!(
             "{} took in more than others keep before a studio accepts it. Look at it on a studio: {}",
             public(&vault),
