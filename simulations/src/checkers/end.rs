@@ -13,15 +13,14 @@ use super::{Drive, counted, lying, view};
 use crate::checkers::simulation::Simulation;
 
 impl Simulation {
-    /// Members whose machines run, as the first of them sees it.
+    /// Members whose machines run, as the first of them sees it. A removed one may have nobody left to tell it so.
     pub(super) fn members_that_run(&self) -> Vec<usize> {
         let runs =
             |number: &usize| self.machines[*number].running().is_some() && !self.machines[*number].stolen;
         let all: Vec<usize> = (0..self.machines.len()).filter(runs).collect();
-        let Some(first) = all.iter().find_map(|number| self.node(*number).filter(|node| !node.is_removed()))
-        else {
-            return Vec::new();
-        };
+        let nodes = || all.iter().filter_map(|number| self.node(*number));
+        let is_removed = |id| nodes().any(|node| node.manifest().members().is_removed(&id));
+        let Some(first) = nodes().find(|node| !is_removed(node.id())) else { return Vec::new() };
         let members = first.manifest().members();
         all.into_iter().filter(|number| members.get(&self.machines[*number].id).is_some()).collect()
     }
