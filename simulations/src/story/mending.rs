@@ -84,7 +84,7 @@ impl Simulation {
     fn open_ports(&mut self) {
         let is_there = |number: &usize| {
             let machine = &self.machines[*number];
-            let gone = matches!(machine.power, Power::Gone) || machine.stolen;
+            let gone = matches!(machine.power, Power::Gone) || machine.stolen || machine.lies;
             machine.home.records().next().is_some() && !gone && machine.tender.is_none()
         };
         let there: Vec<usize> = (0..self.machines.len()).filter(is_there).collect();
