@@ -4,7 +4,7 @@
 //! may be full before it says so. So the truth is what happens: a shard found no room, twice, while nothing else was on its
 //! way to that volume. The volume's record says so then, with the length of the smallest such shard, and caretakers count
 //! on nothing of that length to come there any more. It is taken back when such a shard does come, or when nothing of that
-//! length is wanted there any more and at least as much has become free as was missing.
+//! length is tried there any more and at least as much has become free as was missing.
 
 use std::collections::BTreeMap;
 
@@ -36,6 +36,8 @@ pub(crate) struct Refusal {
     since: u64,
     /// The least that was free on the volume since then, by its own record.
     least: u64,
+    /// When a shard last found no room, steady milliseconds.
+    failed_at: u64,
 }
 
 pub(crate) type Refusals = BTreeMap<VolumeId, Refusal>;
@@ -69,7 +71,9 @@ impl Transfer {
             due: state.now().steady + SECOND_TRY_MS,
             since: state.now().steady,
             least: free,
+            failed_at: 0,
         });
+        refusal.failed_at = state.now().steady;
         // What is still coming takes its room, and whether more is left shows when it is there.
         refusal.firm |= alone && refusal.probe == Some(want);
         if refusal.firm {
@@ -94,7 +98,8 @@ impl Transfer {
             && info.refuses != 0
         {
             let (bytes, least, since) = (info.refuses, info.free, state.now().steady);
-            let refusal = Refusal { bytes, firm: true, probe: None, due: state.now().steady, since, least };
+            let refusal =
+                Refusal { bytes, firm: true, probe: None, due: since, since, least, failed_at: since };
             self.refusals.insert(volume, refusal);
         }
     }
@@ -109,7 +114,9 @@ impl Transfer {
             }
             let freed = free >= refusal.least.saturating_add(refusal.bytes);
             let long_ago = cx.now().steady >= refusal.since + FORGET_AFTER_MS && free >= refusal.bytes;
-            refusal.probe.is_some() || !(freed || long_ago)
+            // A probe that nobody can supply finds out nothing, and would keep the volume full for ever.
+            let is_probed = refusal.probe.is_some() && cx.now().steady < refusal.failed_at + FORGET_AFTER_MS;
+            is_probed || !(freed || long_ago)
         });
         let told = |volume: &VolumeId| {
             let (host, info) = cx.manifest().volume(volume)?;
