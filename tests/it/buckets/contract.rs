@@ -215,6 +215,20 @@ fn buckets_keep_it_with_and_without_versions() {
     }
 }
 
+#[test]
+fn upkeep_aborts_an_abandoned_shard_and_spares_a_probe_under_way() {
+    let (Some(server), scratch) = (Server::start(), tempfile::tempdir().unwrap()) else { return };
+    server.runtime.block_on(async {
+        let bucket = bucket(&server.address("photos"), &scratch.path().join("home")).await;
+        let hash = Hash::of(b"any");
+        let probe = format!("probes/{hash}");
+        bucket.client.begin_upload(&format!("shards/{hash}.shard"), 0).await.unwrap();
+        let upload = bucket.client.begin_upload(&probe, 0).await.unwrap();
+        bucket.end_abandoned_uploads().await.unwrap();
+        assert_eq!(bucket.client.uploads().await.unwrap(), [(probe, upload)]);
+    });
+}
+
 /// Counts the requests of each job for one shard, and scales them to ten years of work, at the prices of AWS S3 Standard.
 #[test]
 fn an_idle_library_of_4_tb_costs_under_a_dollar_a_month_in_requests() {

@@ -131,9 +131,10 @@ impl Bucket {
     }
 
     /// Aborts the uploads that this node will not go on with. Their parts are paid for, and no listing of files shows them.
+    /// The upload of a probe is left alone: it has 32 bytes, and any computer may be in the middle of one.
     pub async fn end_abandoned_uploads(&self) -> Result<()> {
         for (key, id) in if_allowed(self.client.uploads().await)?.unwrap_or_default() {
-            let Some(name @ (Name::Shard(hash) | Name::Probe(hash))) = Name::parse(&key) else { continue };
+            let Some(name @ Name::Shard(hash)) = Name::parse(&key) else { continue };
             let Ok(_lease) = self.lease_of(name).try_lock_owned() else { continue };
             if self.note(hash).read().await.is_none() {
                 if_allowed(self.client.abort_upload(&key, &id).await)?;
