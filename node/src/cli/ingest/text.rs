@@ -29,12 +29,11 @@ pub fn page(document: &IngestDoc) -> String {
     // Whole folders may be among them.
     text.push_str(&failed(&document.files_failed, |count| format!("Not taken in, {} in all", number(count))));
     text.push_str(&sources(&document.sources));
+    let has_card_to_keep = document.sources.iter().any(|source| source.problem.is_some());
     text.push_str(match (document.stored, document.verdict) {
         (false, _) => "NOT STORED. Keep the cards.\n",
         (true, _) if document.safe_to_format => "SAFE TO FORMAT: all of it is protected. You can format the cards.\n",
-        (true, Verdict::Safe) if document.sources.iter().any(|source| source.problem.is_some()) => {
-            "What is stored is safe. But do NOT format what is marked KEEP.\n"
-        }
+        (true, Verdict::Safe) if has_card_to_keep => "What is stored is safe.\n",
         (true, Verdict::Safe) => {
             "Stored on this computer. Do NOT format yet: some drives that keep it have not answered lately.\n\
              Next: see which ones with `safelight status`. Once they are back, take the card in again\n"
@@ -47,6 +46,9 @@ pub fn page(document: &IngestDoc) -> String {
         }
         (true, Verdict::Lost) => "Do NOT format: parts of this shoot are lost.\nNext: safelight status\n",
     });
+    if has_card_to_keep {
+        text.push_str("Do NOT format what is marked KEEP, even when the shoot is safe.\n");
+    }
     text
 }
 
@@ -90,5 +92,28 @@ pub fn preview(document: &IngestPreviewDoc) -> String {
         None => format!(
             "{table}Nothing was stored. {files} would be taken in.{more}\nFor copies with these names: safelight config working.folder FOLDER\n"
         ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use safelight_common::notice;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_card_to_keep_has_the_last_line_whatever_the_verdict() {
+        for verdict in [Verdict::Safe, Verdict::CatchingUp, Verdict::AtRisk, Verdict::Lost] {
+            let fields = json!({
+                "shoot": "Smith", "files_new": 1, "files_known": 0, "files_failed": [], "bytes": 9, "rolls": [],
+                "stored": true, "verdict": verdict, "safe_to_format": false,
+            });
+            let mut document: IngestDoc = serde_json::from_value(fields).unwrap();
+            document.sources.push(IngestSourceDoc::default());
+            assert!(!page(&document).contains("KEEP"));
+            document.sources[0].problem = Some(notice!("2 files were not taken in"));
+            assert!(page(&document).ends_with("marked KEEP, even when the shoot is safe.\n"));
+        }
     }
 }
