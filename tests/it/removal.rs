@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::support::Cluster;
 use crate::support::assert_same;
-use crate::support::photos::handful;
+use crate::support::photos::{Tree, handful};
 #[cfg(unix)]
 use crate::support::terminal::Terminal;
 use crate::words;
@@ -126,6 +126,17 @@ fn a_removed_vault_is_made_up_for_and_cannot_come_back() {
     assert_same(&theirs_went, &back.join("Their day"));
 }
 
+/// The card becomes safe at the friend's, whose node then stops.
+fn lose_the_laptop_after_a_card(cluster: &mut Cluster) -> Tree {
+    let card = cluster.place("card");
+    let went = handful(&card, 22);
+    cluster.ingest("laptop", &card, "Smith");
+    cluster.until_safe("laptop", "Smith");
+    cluster.burn("laptop");
+    cluster.stop("friend");
+    went
+}
+
 #[test]
 fn a_card_that_only_a_vault_knew_outlasts_the_removal_of_its_laptop() {
     let mut cluster = studio_and_laptop();
@@ -135,12 +146,7 @@ fn a_card_that_only_a_vault_knew_outlasts_the_removal_of_its_laptop() {
     }
     cluster.stop("studio");
     cluster.until_away("laptop", "studio");
-    let card = cluster.place("card");
-    let went = handful(&card, 22);
-    cluster.ingest("laptop", &card, "Smith");
-    cluster.until_safe("laptop", "Smith");
-    cluster.burn("laptop");
-    cluster.stop("friend");
+    let went = lose_the_laptop_after_a_card(&mut cluster);
 
     cluster.start("studio");
     let removed =
@@ -169,12 +175,7 @@ fn a_vault_that_only_a_stolen_laptop_knew_is_named_and_its_photos_come_back() {
     cluster.until("laptop", "it knows the friend's drives", |status| {
         status["volumes"].as_array().is_some_and(|all| all.len() == 4)
     });
-    let card = cluster.place("card");
-    let went = handful(&card, 23);
-    cluster.ingest("laptop", &card, "Smith");
-    cluster.until_safe("laptop", "Smith");
-    cluster.burn("laptop");
-    cluster.stop("friend");
+    let went = lose_the_laptop_after_a_card(&mut cluster);
 
     cluster.start("studio");
     cluster.ask("studio", &words!["remove", "laptop", "--phrase-file", cluster.phrase()]).done();

@@ -196,6 +196,14 @@ mod tests {
     }
 
     #[test]
+    fn a_stuck_shoot_is_told_to_give_up_a_drive_only_if_one_is_missing() {
+        let missing = advise(&Remedy::Await(["usb".to_owned()].into()));
+        assert!(missing.as_str().starts_with("Turn on or plug in: usb."));
+        assert!(missing.steps().eq([&Step::Lost, &Step::LostVolume { id: "ID".into() }]));
+        assert!(advise(&Remedy::Await(BTreeSet::new())).steps().eq([&Step::Volumes]));
+    }
+
+    #[test]
     fn journeys_are_one_sentence() {
         let to = Site::new("bank").unwrap();
         let journeys = [
