@@ -50,6 +50,12 @@ impl Manifest {
         needed
     }
 
+    /// Whether anybody's record of a coding has the hash of the shard at `index`.
+    pub fn lists_shard(&self, roll: &RollId, coding: &CodingId, index: u8) -> bool {
+        self.of_roll(roll, |key| matches!(key, Key::Coding(_, id, _) if id == coding))
+            .any(|entry| matches!(&entry.body, Body::Coding(said) if usize::from(index) < said.shards.len()))
+    }
+
     /// The records of `roll` by a former member, which nobody adopted.
     pub fn said_before(&self, roll: &RollId) -> Vec<(Hlc, &Body)> {
         let said = self.resting.of_roll(roll).iter();

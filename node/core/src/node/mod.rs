@@ -274,7 +274,8 @@ impl Router {
             let written = state.written();
             self.trash.review(&roll);
             state.review_intake(roll);
-            // Changes by these two make the roll dirty again.
+            // Changes by these three make the roll dirty again.
+            state.review_claims(roll);
             self.transfer.review(&mut state.context(), roll);
             self.surplus.review(&mut state.context(), roll);
             let holdings = state.manifest().holdings(&roll);

@@ -57,7 +57,7 @@ impl Writer<'_> {
         let mut bodies = Vec::new();
         for roll in rolls {
             let mut held: BTreeMap<_, BTreeSet<u8>> = BTreeMap::new();
-            for (_, shard) in self.ledger.of_roll(&roll).filter(|(on, _)| *on == volume) {
+            for shard in self.claimable(volume, &roll) {
                 held.entry(shard.coding).or_default().insert(shard.index);
             }
             let body = Body::Holding(Holding { roll, volume, held: held.into_iter().collect() });
@@ -67,6 +67,29 @@ impl Writer<'_> {
             }
         }
         self.say(bodies);
+    }
+
+    /// The shards of `roll` that `volume` claims. A vault's claim is audited as a whole, so one shard whose hash went with a
+    /// removed studio would keep the others from ever counting. Beside others, such a shard is kept but not claimed.
+    fn claimable(&self, volume: VolumeId, roll: &RollId) -> Vec<Shard> {
+        let mut shards: Vec<Shard> =
+            self.ledger.of_roll(roll).filter(|(on, _)| *on == volume).map(|(_, shard)| *shard).collect();
+        let is_listed = |shard: &Shard| self.manifest.lists_shard(roll, &shard.coding, shard.index);
+        if !self.am_studio() && shards.iter().any(is_listed) {
+            shards.retain(is_listed);
+        }
+        shards
+    }
+
+    /// Declares `roll` again where [`Self::claimable`] depends on its codings, which come and go with their authors.
+    pub(crate) fn review_claims(&mut self, roll: RollId) {
+        if self.am_studio() {
+            return;
+        }
+        let mut seen = BTreeSet::new();
+        let volumes = self.ledger.of_roll(&roll).map(|(volume, _)| volume);
+        let with_several: BTreeSet<VolumeId> = volumes.filter(|volume| !seen.insert(*volume)).collect();
+        with_several.into_iter().for_each(|volume| self.declare(volume, [roll]));
     }
 
     /// Publishes the holdings of all open volumes again: changes made while this node was no member reached nobody.

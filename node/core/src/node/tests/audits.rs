@@ -48,6 +48,29 @@ fn every_claim_is_proven_anew_in_each_period_and_the_manifest_does_not_grow() {
 }
 
 #[test]
+fn a_shard_whose_hash_nobody_lists_does_not_stop_the_audits_of_others() {
+    // One of an unknown coding, and one that completes a known coding.
+    for coding in [CodingId([66; 16]), CodingId([80; 16])] {
+        let (mut world, roll) = proven(PERIOD);
+        let shards = Vec::from_iter((0..5).map(|index| Hash::of(&[coding.0[0], index])));
+        let shard = Shard { hash: shards[4], bytes: 600_000, roll, coding, index: 4, staged: false };
+        let counted = |world: &World| -> usize {
+            let manifest = world.node(1).manifest();
+            assert!(manifest.believed(&roll, &volume(3)));
+            manifest.holdings(&roll).values().filter_map(|held| held.get(&volume(3))).map(BTreeSet::len).sum()
+        };
+        world.tell(2, Event::Brought(vec![(volume(3), shard)]));
+        world.pass(10_000);
+        assert_eq!(counted(&world), 1);
+
+        let listed = Coding { roll, coding, k: 2, unit: 4096, shard_bytes: 600_000, shards };
+        world.tell(1, Event::Say(vec![Body::Coding(listed)]));
+        world.pass(10_000);
+        assert_eq!(counted(&world), 2);
+    }
+}
+
+#[test]
 fn a_vault_that_lost_what_it_had_stops_counting_until_it_has_it_again() {
     let (mut world, roll) = proven(PERIOD);
     world.observer.liars.insert(id(2));
