@@ -7,7 +7,7 @@ use super::{contents, recorded, thin_all, work_in};
 use crate::support::camera::{jpeg, shoot};
 use crate::support::clock::start_days_ahead;
 use crate::support::http::Http;
-use crate::support::moments::{fire, state, studio_and_friend, until_moment};
+use crate::support::moments::{fire, fire_destroying, state, studio_and_friend, until_moment};
 use crate::support::photos::{noise, write};
 use crate::support::{Cluster, assert_same, eventually, fs, tree};
 use crate::web::forms::send;
@@ -287,7 +287,7 @@ fn an_old_copy_in_the_new_working_folder_is_named_and_hides_no_work() {
         recorded(&cluster, &work);
     }
     let finished = contents(&work.join("Job"));
-    fire(&mut cluster, &[]);
+    fire_destroying(&mut cluster, &[&work], &[]);
     let new = cluster.place("from the drawer");
     write(&new, "Job/IMG_1.xmp", b"first look");
     work_in(&cluster, "new", &new);
