@@ -12,9 +12,12 @@ use crate::words;
 fn take_over(cluster: &mut Cluster, parts: &[&str]) {
     cluster.join_studio("new", &["ssd"]);
     cluster.start("new");
+    // The set-up arrives page by page, and only the takeover that switches thinning on names it.
+    let mut untold = parts.to_vec();
     eventually(|| {
         let told = cluster.ask("new", &words!["takeover", "studio"]).out;
-        parts.iter().all(|part| told.contains(part)).then_some(()).ok_or(told)
+        untold.retain(|part| !told.contains(part));
+        untold.is_empty().then_some(()).ok_or(format!("{untold:?} not in {told}"))
     });
 }
 
