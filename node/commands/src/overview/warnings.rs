@@ -35,6 +35,7 @@ pub fn warnings(node: &Node, topology: &Topology, local: &Local) -> Vec<Notice> 
     warnings.extend(given_up(node));
     warnings.extend(unconfirmed_leavers(node));
     warnings.extend(kept_for_trash(node, local));
+    warnings.extend(kept_for_absent(node, local));
     warnings.extend(kept_for_strays(node, local));
     warnings.extend(newcomers::waiting(node));
     warnings.extend(members::twins(node));
@@ -364,6 +365,18 @@ fn kept_for_trash(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
              of your computers, may still take photos back from it. To see how long: {}",
             public(&drive_name(node, local, &volume)),
             Step::Trash
+        )
+    })
+}
+
+fn kept_for_absent(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
+    let volumes = node.manifest().each_volume().map(|(_, info)| info.volume);
+    volumes.filter(|volume| node.answers(volume) && node.is_kept_for_absent(volume)).map(|volume| {
+        notice!(
+            "kept-for-absent",
+            "{} is not retired yet: it stands in for a drive that does not answer. Do not erase it. Turn on \
+             your other computers, and plug in their drives",
+            public(&drive_name(node, local, &volume))
         )
     })
 }

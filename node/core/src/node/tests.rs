@@ -40,6 +40,7 @@ mod passage;
 mod recovery;
 mod removal;
 mod repair;
+mod retiring;
 mod spreading;
 mod successor;
 mod surplus;

@@ -20,7 +20,7 @@ fn told(world: &World, n: u8) -> Finding {
     )
 }
 
-fn verdict(world: &World, n: u8) -> Verdict {
+pub(super) fn verdict(world: &World, n: u8) -> Verdict {
     told(world, n).judgement.verdict
 }
 

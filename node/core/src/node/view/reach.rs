@@ -3,7 +3,6 @@
 
 use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::record::VolumeInfo;
-use safelight_proto::vocabulary::Role;
 
 use crate::node::state::State;
 use crate::place::Topology;
@@ -30,13 +29,15 @@ impl State {
     }
 
     /// The volumes that a verdict rests on: those that are there, and those that are expected back by the library's grace
-    /// times. Who has never answered this node may not exist any more.
+    /// times. Who has never answered this node may not exist any more, and a leaving volume that is silent may have been wiped.
     pub fn judged(&self) -> Topology {
         // A node that is alone calls nothing safe anyway, and tells how things last stood.
         let (grace, is_alone) = (self.grace(), self.is_alone());
         self.topology_of(|host, info| {
+            let may_be_gone =
+                self.is_overdue(grace, host) || (!self.is_near(host) && self.is_leaving(&info.volume));
             self.has_answered(host)
-                && (is_alone || !self.is_overdue(grace, host))
+                && (is_alone || !may_be_gone)
                 && self.counts_within(grace, host)
                 && self.is_there_or_trusted(grace, host, info)
         })
@@ -47,15 +48,20 @@ impl State {
     pub fn answered_lately(&self) -> Topology {
         let grace = self.grace();
         let lately = |host: &NodeId| self.presence().answered_within(RECENT_ANSWER_MS, host, self.now());
-        let travels = |host: &NodeId, info: &VolumeInfo| {
-            let own = self.manifest().members().get(host).is_some_and(|member| member.role == Role::Studio);
-            info.absent != 0 && info.site.is_some() && own && self.has_answered(host)
-        };
         self.topology_of(|host, info| {
             *host == self.id() && self.is_there(host, info)
                 || *host != self.id() && info.absent == 0 && lately(host) && self.counts_within(grace, host)
-                || travels(host, info) && self.is_there_or_trusted(grace, host, info)
+                || self.travels(host, info)
         })
+    }
+
+    /// Whether a studio's drive was unplugged to stand at a site of its own, and is still trusted there.
+    pub(super) fn travels(&self, host: &NodeId, info: &VolumeInfo) -> bool {
+        info.absent != 0
+            && info.site.is_some()
+            && self.is_studio(host)
+            && self.has_answered(host)
+            && self.is_there_or_trusted(self.grace(), host, info)
     }
 
     /// The volumes that were there when another node last answered.

@@ -90,38 +90,67 @@ impl State {
             && !self.is_missed_for(volume, |roll| !self.is_dead(&roll.roll))
     }
 
+    /// Whether `volume` would be retired if all drives that are expected back were there.
+    pub fn is_kept_for_absent(&self, volume: &VolumeId) -> bool {
+        self.is_leaving(volume)
+            && self.stands_in(volume, &|_| true)
+            && !self.is_needed_among(&self.expected_with(volume), volume, &|_| true)
+    }
+
     fn is_missed_for(&self, volume: &VolumeId, matters: impl Fn(&Roll) -> bool) -> bool {
         let Some(host) = self.manifest().host_of(volume) else { return false };
-        if self.may_hold_unknown_work(volume) || self.is_retired_unheard(&host) {
-            return true;
-        }
-        // One that is away is needed no less for that.
-        let counts = |other: &VolumeId| {
+        self.may_hold_unknown_work(volume)
+            || self.is_retired_unheard(&host)
+            || self.is_needed_among(&self.expected_with(volume), volume, &matters)
+            || self.stands_in(volume, &matters)
+    }
+
+    /// The volumes that count, with `volume` and the other leaving ones: one that is away is needed no less for that.
+    fn expected_with(&self, volume: &VolumeId) -> Topology {
+        self.topology_of(|_, VolumeInfo { volume: other, .. }| {
             other == volume
                 || self.volume_counts(other)
                 || (self.is_leaving(other) && !self.is_given_up(other))
+        })
+    }
+
+    /// Whether `volume` is needed in place of drives that do not answer. Those still count, but may be dead, and people wipe
+    /// what is retired. As for a card, a drive that was taken elsewhere on purpose will do, though not as the last readable copy.
+    fn stands_in(&self, volume: &VolumeId, matters: &impl Fn(&Roll) -> bool) -> bool {
+        let is_at_hand = |id: &VolumeId| self.volume_counts(id) && (self.is_leaving(id) || self.answers(id));
+        let at_hand = self.topology_of(|_, info| is_at_hand(&info.volume));
+        if !self.volume_counts(volume) || at_hand.volumes().len() == self.topology().volumes().len() {
+            return false;
+        }
+        let sure = self.topology_of(|host, info| is_at_hand(&info.volume) || self.travels(host, info));
+        let staying = self.without_leaving(&at_hand);
+        let is_last_copy = |roll: &Roll| {
+            let (rule, proven) = (self.rule_of(roll), self.roll_view(roll));
+            !evaluate_roll(&staying, &rule, &proven).readable
+                && evaluate_roll(&at_hand, &rule, &proven).readable
         };
-        let with = self.topology_of(|_, info| counts(&info.volume));
-        let without = self.without_leaving(&with);
-        // An unplugged drive still counts, but it may be dead: the last readable copy must not leave meanwhile.
-        let plugged_in = self.topology_of(|_, info| info.absent == 0 && counts(&info.volume));
-        let plugged_in_and_staying = self.without_leaving(&plugged_in);
-        let stands_in = plugged_in_and_staying.volumes().len() < without.volumes().len()
-            && plugged_in.volumes().iter().any(|view| view.id == *volume);
+        self.is_needed_among(&sure, volume, matters)
+            || self.rolls_on(volume).any(|roll| matters(roll) && is_last_copy(roll))
+    }
+
+    /// Whether a roll on `volume` falls short of its rule, and is worse off, once the leaving ones of `drives` have gone.
+    fn is_needed_among(
+        &self,
+        drives: &Topology,
+        volume: &VolumeId,
+        matters: &impl Fn(&Roll) -> bool,
+    ) -> bool {
+        let counts = |other: &VolumeId| drives.volume(*other).is_some();
+        let staying = self.without_leaving(drives);
         self.rolls_on(volume).filter(|roll| matters(roll)).any(|roll| {
-            let rule = self.rule_of(roll);
-            let proven = self.roll_view(roll);
-            let is_readable = |topology: &Topology| evaluate_roll(topology, &rule, &proven).readable;
-            if stands_in && !is_readable(&plugged_in_and_staying) && is_readable(&plugged_in) {
-                return true;
-            }
+            let (rule, proven) = (self.rule_of(roll), self.roll_view(roll));
             let standing = |topology: &Topology, view: &RollView| {
                 let standing = evaluate_roll(topology, &rule, view);
                 (standing.readable, standing.offsite, standing.copies.survives_volumes, standing.media)
             };
-            let is_better = |claimed: &RollView| standing(&with, claimed) != standing(&without, &proven);
+            let is_better = |claimed: &RollView| standing(drives, claimed) != standing(&staying, &proven);
             let held = || self.view_of(roll, &self.manifest().holdings(&roll.roll), counts);
-            !meets(&without, &rule, &proven)
+            !meets(&staying, &rule, &proven)
                 && self.with_unaudited(vec![held()], counts).iter().any(is_better)
         })
     }
