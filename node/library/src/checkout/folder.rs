@@ -197,13 +197,13 @@ impl Folder {
             return Err(Failure::new(why_unreadable(&refusal)));
         }
         let was_here = self.shared.is_here.swap(false, Ordering::Relaxed);
-        let found = match &last {
+        let find = || match &last {
             Some(last) if was_here && last.top.as_path() == real(&self.path) && place::is_at(last) => {
-                Some((last.top.as_path().to_owned(), Identity::Same))
+                Ok(Some((last.top.as_path().to_owned(), Identity::Same)))
             }
-            _ => place::find(&self.path, last.as_ref(), &self.probes()?, was_here),
+            _ => self.probes().map(|probes| place::find(&self.path, last.as_ref(), &probes, was_here)),
         };
-        let (top, identity) = found.ok_or_else(|| self.gone())?;
+        let (top, identity) = find()?.ok_or_else(|| self.gone())?;
         if !is_named
             && (identity == Identity::Absent || (identity == Identity::Stranger && self.is_working()))
         {
@@ -215,7 +215,17 @@ impl Folder {
                 && last.seen_ms.abs_diff(wall_millis()) < SEEN_MS
                 && place::is_at(last)
         };
-        let place = last.clone().filter(is_recent).unwrap_or_else(|| place::describe(&top));
+        let place = match last.clone().filter(is_recent) {
+            Some(place) => place,
+            None => {
+                let place = place::describe(&top);
+                // If the drive has left since it was judged, that describes its empty mount point.
+                if find()? != Some((top.clone(), identity)) {
+                    return Err(self.gone());
+                }
+                place
+            }
+        };
         let mounted = self.mounted(place);
         let note_place = |state: &mut FolderState| {
             let before = state.place.replace(mounted.place.clone());
@@ -344,7 +354,11 @@ impl Mounted {
         };
         let scan = scan(&self.drive, |path| self.folder.store().recorded_in(self.folder.id, path), &scope)?;
         // A drive that left during the scan has looked emptied.
-        if place::is_at(&self.place) { Ok(scan) } else { Err(self.folder.gone()) }
+        self.still_there().map(|()| scan)
+    }
+
+    pub fn still_there(&self) -> Result<(), Failure> {
+        if place::is_at(&self.place) { Ok(()) } else { Err(self.folder.gone()) }
     }
 
     pub fn is_share(&self) -> bool {

@@ -86,10 +86,12 @@ impl Checkout {
                 Ok(Arc::clone(staging))
             };
         }
-        let top = self.mounted.drive.top.clone();
-        let made = tokio::time::timeout(PATIENCE, blocking(move || Staging::new(&top))).await;
+        let mounted = self.mounted.clone();
+        // Staging marks the folder, so an empty mount point would pass for it afterwards.
+        let make = move || mounted.still_there().map(|()| Staging::new(&mounted.drive.top));
+        let made = tokio::time::timeout(PATIENCE, blocking(make)).await;
         Ok(Arc::clone(
-            self.staging.insert(made.map_err(|_| WorkingError::FolderHangs)?.map_err(unwritable)?.into()),
+            self.staging.insert(made.map_err(|_| WorkingError::FolderHangs)??.map_err(unwritable)?.into()),
         ))
     }
 
