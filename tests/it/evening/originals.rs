@@ -255,3 +255,17 @@ fn rot(drive: Plugged, mount: &Path, image: &Path, file: &str) -> Option<Plugged
     write_at(image, block as u64 * 1024, b"rot");
     Plugged::at(mount, image, "ext4")
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn originals_that_count_are_on_their_drive_when_it_is_pulled() {
+    let cluster = laptop();
+    let [drive, image, pulled, back] =
+        ["Pulled T7", "image", "pulled", "back"].map(|name| cluster.place(name));
+    let Some(_drive) = Plugged::of_size(&drive, &image, "ext4", "16M") else { return };
+    protect(&cluster, &drive.join("Jobs"));
+    // The image lacks what is still in the page cache of the file system on it.
+    fs::copy(&image, &pulled).expect("copied");
+    let _back = Plugged::at(&back, &pulled, "ext4");
+    assert_same(&tree(&drive.join("Jobs")), &back.join("Jobs"));
+}

@@ -13,6 +13,7 @@ use safelight_folders::scan::Scan;
 use safelight_folders::settling::{Reading, Settling};
 use safelight_folders::snapshot::{Context, Snapshot, snapshot};
 use safelight_folders::tree::{Path, files, is_frame, on_disk, parent, sound};
+use safelight_platform::fs::durable::sync_many;
 use safelight_platform::fs::file::open_without_waiting;
 use safelight_proto::catalog::Entry;
 use safelight_proto::id::Hash;
@@ -78,6 +79,7 @@ impl Round<'_> {
                 .entry(path.clone())
                 .and_modify(|pending| _ = pending.reading.take_if(|read| !read.is_stored));
         }
+        self.sync_originals(&next).await?;
         let scan = Arc::clone(&self.scan);
         let recorded = self
             .folder
@@ -106,6 +108,30 @@ impl Round<'_> {
     pub fn fail(&mut self, path: &[u8], why: Notice) {
         self.settling.note(path, None);
         self.failed.insert(path.to_vec(), why);
+    }
+
+    /// Originals count as a copy once they are recorded, but the program that wrote them may have left them in the page cache.
+    async fn sync_originals(&self, next: &Snapshot) -> Result<(), Failure> {
+        let there = next.edits.iter().filter(|(_, item)| {
+            item.as_ref().and_then(Item::file).is_some_and(|file| file.presence == Presence::There)
+        });
+        // Gathered saves are read from copies, and must be recorded even while their drive is away.
+        let in_place = there.filter(|(path, _)| !self.copies.contains_key(*path));
+        let paths = Vec::from_iter(in_place.map(|(path, _)| self.drive.at(path)));
+        let core = &self.folder.library.engine.core;
+        if paths.is_empty() || !core.ask(|node| node.manifest().rule(None).originals).await? {
+            return Ok(());
+        }
+        let top = self.drive.top.clone();
+        self.folder
+            .with(move |folder| {
+                // A read-only or open file can refuse a flush, and still needs its history.
+                if let Err(error) = sync_many(&top, paths) {
+                    tracing::warn!(%error, "new originals were not flushed to their drive");
+                }
+                folder.as_last_found().map(drop)
+            })
+            .await
     }
 
     async fn read(&mut self, due: &[Path], snapshots: &Arc<Snapshots>) -> Result<(), Failure> {
