@@ -219,7 +219,9 @@ fn a_former_tender_that_comes_back_does_not_end_the_retirement_of_the_bucket() {
     let volume = until_bucket(&cluster, "laptop", "tended_here", true)["volume"].clone();
     cluster.ask("laptop", &words!["rule", "set", "1-1-0"]).done();
     cluster.ask("laptop", &words!["volume", "retire", volume.as_str().expect("an id")]).done();
-    until_bucket(&cluster, "laptop", "retired", true);
+    let status =
+        cluster.until("laptop", "it waits for the studio", |status| warns(status, "it stands in for"));
+    assert_eq!(status["buckets"][0]["retired"], false);
     cluster.stop("laptop");
     cluster.start("studio");
     cluster.until("studio", "it is told", |status| warns(status, "taken the bucket over"));

@@ -34,6 +34,8 @@ fn a_drive_is_not_retired_while_one_that_the_rule_needs_does_not_answer() {
         let now = world.clocks(4).wall;
         unplug(&mut world, 4, 5, Media::Nas, now);
         assert_eq!(is_kept(&world), (true, true));
+        world.part_from_all(2);
+        assert_eq!(is_kept(&world), (false, false), "one that may be wiped is not asked back");
     }
 }
 

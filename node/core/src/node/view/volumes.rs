@@ -93,6 +93,7 @@ impl State {
     /// Whether `volume` would be retired if all drives that are expected back were there.
     pub fn is_kept_for_absent(&self, volume: &VolumeId) -> bool {
         self.is_leaving(volume)
+            && !self.may_hold_unknown_work(volume)
             && self.stands_in(volume, &|_| true)
             && !self.is_needed_among(&self.expected_with(volume), volume, &|_| true)
     }
@@ -129,7 +130,8 @@ impl State {
             !evaluate_roll(&staying, &rule, &proven).readable
                 && evaluate_roll(&at_hand, &rule, &proven).readable
         };
-        self.is_needed_among(&sure, volume, matters)
+        // One that is silent itself may be wiped already, and is asked back only as the last copy.
+        (self.answers(volume) && self.is_needed_among(&sure, volume, matters))
             || self.rolls_on(volume).any(|roll| matters(roll) && is_last_copy(roll))
     }
 

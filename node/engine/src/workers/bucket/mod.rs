@@ -45,7 +45,9 @@ async fn is_in_use(engine: &Engine, tended: &Tended) -> bool {
     drop(tended.surveying.lock().await);
     let volume = tended.volume;
     let is_in_use = move |node: &Node| {
-        node.ledger().contains_key(&volume) && (!node.is_leaving(&volume) || node.is_missed(&volume))
+        // Or each unplugged drive would lock a retired bucket anew.
+        let is_needed = || node.is_missed(&volume) && !node.is_kept_for_absent(&volume);
+        node.ledger().contains_key(&volume) && (!node.is_leaving(&volume) || is_needed())
     };
     engine.core.ask(is_in_use).await == Ok(true)
 }
