@@ -31,8 +31,8 @@ pub(crate) struct Pool {
     answering: Topology,
     /// Volumes that turn away shards of so many bytes or more.
     refusing: BTreeMap<VolumeId, u64>,
-    /// Volumes that count, as long as they do, and do not stay.
-    leaving: BTreeSet<VolumeId>,
+    /// Volumes that count, as long as they do, and do not stay, with whether each may be wiped already.
+    leaving: BTreeMap<VolumeId, bool>,
     /// Volumes that count, and do not in this question. Empty but for questions.
     gone: BTreeSet<VolumeId>,
     /// Layouts that meet a rule by themselves, so that a thousand like rolls are judged once.
@@ -131,7 +131,7 @@ impl Pool {
         Self { all, near, silent, answering, refusing, ..Self::default() }
     }
 
-    pub(crate) fn with_leaving(self, leaving: BTreeSet<VolumeId>) -> Self {
+    pub(crate) fn with_leaving(self, leaving: BTreeMap<VolumeId, bool>) -> Self {
         Self { leaving, ..self }
     }
 

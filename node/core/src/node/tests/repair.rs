@@ -270,21 +270,12 @@ fn what_lay_with_a_leaver_that_never_came_back_is_made_again() {
     let roll = ingested(&mut world, 1, 88, 1);
     world.pass(10_000);
     newcomer(&mut world, 4, 5, Media::Nas, "office");
-    let hour = 3_600_000;
-    for n in 1..=4 {
-        let settings = Settings { grace_node: hour, grace_site: hour, ..Settings::default() };
-        world.tell(n, Event::Configure(settings));
-    }
     world.pass(5_000);
     // The friend is to leave, and switches off before anything was fetched from there.
     switch_off(&mut world, 2);
     world.tell(1, Event::Say(vec![Body::Retired(Retired { what: Leaver::Node(id(2)), retired: true })]));
-    world.pass(20_000);
-    assert!(!world.disk(4).iter().any(|(on, _)| *on == volume(5)), "it is waited for");
-    // The grace runs out, and nothing else happens.
-    world.now += hour;
-    world.pass(10_000);
-    assert!(world.disk(4).iter().any(|(on, _)| *on == volume(5)), "who leaves does not count for ever");
+    world.pass(40_000);
+    assert!(world.disk(4).iter().any(|(on, _)| *on == volume(5)), "it may be wiped, so it is not waited for");
     assert!(is_safe(&world, 1, &roll) && is_safe(&world, 4, &roll));
 }
 

@@ -2,7 +2,7 @@
 
 use safelight_proto::record::{Leaver, Retired};
 
-use super::repair::{lose, newcomer};
+use super::repair::{lose, newcomer, switch_off};
 use super::verdict::verdict;
 use super::*;
 use crate::place::Verdict;
@@ -47,5 +47,18 @@ fn a_retired_drive_whose_computer_is_off_makes_nothing_safe() {
         assert_eq!(verdict(&world, 1), Verdict::Safe);
         lose(&mut world, 4, 1);
         assert_ne!(verdict(&world, 1), Verdict::Safe);
+    }
+}
+
+#[test]
+fn no_repair_waits_for_a_retired_computer_that_is_off() {
+    for leaver in LEAVERS {
+        let mut world = replaced(leaver());
+        newcomer(&mut world, 5, 6, Media::Nas, "sister");
+        switch_off(&mut world, 2);
+        lose(&mut world, 4, 1);
+        world.pass(40_000);
+        assert!(!world.disk(5).is_empty());
+        assert_eq!(verdict(&world, 1), Verdict::Safe);
     }
 }

@@ -24,6 +24,7 @@ pub(crate) mod plan;
 pub(crate) mod reach;
 pub(crate) mod records;
 pub(crate) mod repairs;
+mod retirement;
 pub(crate) mod rolls;
 pub(crate) mod supply;
 pub(crate) mod survey;

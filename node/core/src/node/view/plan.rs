@@ -137,8 +137,8 @@ impl State {
         volumes
     }
 
-    /// Indexes that the layout wants and of which nobody who counts has the shard. One that waits on an unplugged drive for another
-    /// volume is made again, too, if the other drives have enough for that.
+    /// Indexes that the layout wants and of which nobody who counts has the shard. One that waits for another volume on a drive
+    /// that is unplugged, or may be wiped, is made again, too, if the other drives have enough for that.
     pub(crate) fn unmade(&self, roll: &RollId, pool: &Pool) -> Vec<(u8, VolumeId)> {
         let Some((layout, coding)) = self.wished(roll) else { return vec![] };
         let holdings = self.manifest().holdings(roll);
@@ -153,7 +153,7 @@ impl State {
             if self.volume_counts(volume) && !pool.is_gone(volume) && there(volume) {
                 for index in indexes.iter().copied().map(usize::from) {
                     is_somewhere[index] = true;
-                    is_at_hand[index] |= is_plugged_in(volume);
+                    is_at_hand[index] |= is_plugged_in(volume) && !self.may_be_wiped(volume);
                 }
             }
         }

@@ -195,7 +195,8 @@ impl State {
         let has_lost = self
             .has_lost(roll, |volume| !self.volume_counts(volume) && self.carried_to(volume).is_none())
             || self.manifest().claims_to(roll).any(|claim| self.is_given_up(&claim.volume));
-        has_lost && self.is_last_line(roll, &self.topology())
+        let is_left = |volume: &VolumeId| self.volume_counts(volume) && !self.may_be_wiped(volume);
+        has_lost && self.is_last_line(roll, &self.topology_of(|_, info| is_left(&info.volume)))
     }
 
     /// Whether shards of `roll` may go between nodes now.
