@@ -339,6 +339,26 @@ fn a_retired_drive_is_needed_again_while_it_has_the_only_readable_copy() {
 }
 
 #[test]
+fn a_drive_is_retired_only_once_another_is_found_to_have_its_pieces() {
+    let cluster = Cluster::easily_safe();
+    handful(&cluster.place("card"), 1);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    cluster.ask("studio", &words!["volume", "retire", cluster.volume("studio", "hdd")]).done();
+    cluster.until("studio", "it says what it waits for", |status| warns(status, "not enough for your rule"));
+    let new = cluster.place("volume-studio-new");
+    cluster.ask("studio", &words!["volume", "add", format!("{},media=hdd", new.display())]).done();
+    let is_retired = |status: &Value| volume_state(status, "volume-studio-hdd") == Some("retired");
+    assert!(!warns(&cluster.until("studio", "it is emptied", is_retired), "not enough for your rule"));
+    for shard in disk::shards(&new) {
+        fs::remove_file(shard).expect("deleted");
+    }
+    // A check of a drive is shared for a second.
+    std::thread::sleep(std::time::Duration::from_secs(1));
+    let listed = cluster.ask("studio", &words!["volumes"]).done();
+    assert!(!is_retired(&listed) || !disk::shards(&new).is_empty(), "{listed:#}");
+}
+
+#[test]
 fn a_place_is_declared_lost_by_the_new_computer_that_stands_there() {
     let mut cluster = Cluster::easily_safe();
     let lose = words!["lost", "--site", "studio"];

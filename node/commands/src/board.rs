@@ -7,7 +7,7 @@ use std::sync::Arc;
 use safelight_common::Notice;
 use safelight_core::manifest::Standing;
 use safelight_core::node::{Finding, Node, VisibleDrives};
-use safelight_core::place::{Exposure, Risks, Verdict};
+use safelight_core::place::{Exposure, Risks, Topology, Verdict};
 use safelight_engine::Engine;
 use safelight_engine::names::{Names, normal_name};
 use safelight_library::browse::index;
@@ -182,6 +182,15 @@ impl Board {
         used
     }
 
+    /// The volumes with shards of a shoot, once for each roll.
+    pub fn holders(&self, row: &Row) -> impl Iterator<Item = VolumeId> {
+        row.rolls
+            .iter()
+            .filter_map(|roll| self.loads.get(roll))
+            .flat_map(|load| &load.held)
+            .map(|(volume, _)| *volume)
+    }
+
     /// See [`Manifest::standing`](safelight_core::manifest::Manifest::standing).
     pub fn standing(&self) -> Standing {
         let all = || self.rows().map(|row| row.standing);
@@ -330,6 +339,20 @@ impl Row {
             }
         }
         was_safe
+    }
+
+    /// Whether its originals are no copy beside these drives, and the shards there do not make up for that.
+    pub fn lacks_originals(
+        &self,
+        node: &Node,
+        names: &Names,
+        (drives, originals): &(&Topology, Judge<'_>),
+    ) -> bool {
+        let names = names_of(names, self.ids.iter().copied(), self.document.name.as_deref());
+        let rolls = || node.rolls_with_references(&self.ids.iter().copied().collect());
+        self.rule.originals
+            && originals.count(&names, &self.rule, rolls).is_err()
+            && !node.completes_originals(drives, &self.rule.whole(), &rolls())
     }
 
     /// Its own rolls, if anything of them is on its way.

@@ -23,7 +23,7 @@ use crate::app::App;
 use crate::bucket;
 use crate::departure::say_retired;
 use crate::links;
-use crate::status::{Shoots, snapshot};
+use crate::status::equipment;
 use crate::takeover::copy;
 use crate::takeover::folders::FormerFolder;
 use crate::takeover::handover::{self, Handover, heir, movable};
@@ -135,7 +135,7 @@ async fn tell_links(engine: &Arc<Engine>, leaver: NodeId, reporter: &Reporter) -
 }
 
 pub async fn chosen(app: &Arc<App>, chosen: &BTreeSet<VolumeId>) -> Result<Outcome<VolumesDoc>, Failure> {
-    let mut volumes = snapshot(app, Shoots::None).await?.volumes;
+    let mut volumes = equipment(app).await?.volumes;
     volumes.retain(|volume| chosen.iter().any(|id| id.to_string() == volume.id));
     Ok(Outcome::done(VolumesDoc { volumes }))
 }

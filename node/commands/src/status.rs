@@ -6,7 +6,7 @@ use safelight_common::notice::public;
 use safelight_common::units::plain;
 use safelight_common::{Failure, Notice, Outcome, Reporter, Step, Verdict, notice};
 use safelight_engine::phrase_quiz::{self, PhraseDoc};
-use safelight_engine::workers::drives::{origin, unable_to_report};
+use safelight_engine::workers::drives::{origin, refresh_fully, unable_to_report};
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::catalogs;
 use safelight_library::originals::verdict::Originals;
@@ -22,6 +22,7 @@ use crate::overview::document::StatusDoc;
 pub use crate::overview::library::Shoots;
 use crate::overview::local::{Local, local_state};
 use crate::overview::nodes::NodeState;
+use crate::overview::volumes::VolumeState;
 use crate::overview::{buckets, elsewhere, home, journal, library, warnings};
 use crate::takeover::returned;
 use crate::{links, recover, thin, trash, unreadable};
@@ -72,6 +73,16 @@ pub async fn snapshot(app: &Arc<App>, shoots: Shoots) -> Result<StatusDoc, Failu
     document.warnings.extend(moving);
     document.warnings.extend(GuestsDoc::of(&app.hosting).await.warnings());
     Ok(StatusDoc { not_backed_up_elsewhere: others, ..document })
+}
+
+/// Computers, drives and buckets. People erase what is called retired, so the others' shards are looked for first, as for a card.
+pub(crate) async fn equipment(app: &Arc<App>) -> Result<StatusDoc, Failure> {
+    let document = snapshot(app, Shoots::None).await?;
+    if document.volumes.iter().all(|volume| volume.state != VolumeState::Retired) {
+        return Ok(document);
+    }
+    refresh_fully(&app.engine).await;
+    snapshot(app, Shoots::None).await
 }
 
 /// The verdict of the shoots, unless work that is in none of them is at risk.
@@ -166,6 +177,12 @@ fn gone_for_good(document: &StatusDoc) -> Option<Notice> {
 
 async fn tell_of_buckets(app: &App, document: &mut StatusDoc) -> Result<(), Failure> {
     document.buckets = buckets::all(&app.engine).await?;
+    for bucket in &mut document.buckets {
+        bucket.retired &= !document
+            .volumes
+            .iter()
+            .any(|volume| volume.id == bucket.volume && volume.state == VolumeState::Leaving);
+    }
     document.warnings.extend(document.buckets.iter().filter_map(buckets::BucketDoc::trouble));
     document.warnings.extend(orphans::warnings(&app.engine.store, &document.buckets));
     if document.has_unknown_work() {

@@ -26,7 +26,7 @@ impl Action for Volumes {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
-        Ok(Outcome::done(VolumesDoc { volumes: status::snapshot(app, status::Shoots::None).await?.volumes }))
+        Ok(Outcome::done(VolumesDoc { volumes: status::equipment(app).await?.volumes }))
     }
 }
 

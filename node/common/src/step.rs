@@ -148,6 +148,7 @@ steps! {
     ConfirmInvite { code } => format!("invite-answer {code}"),
     Drill { without } => format!("drill {}", option("--without", without)),
     AddFolder { path } => format!("volume add {path}"),
+    PlanRetire { drive } => format!("plan retire {drive}"),
     PlanDrive { path } => format!("plan add {path},media=hdd,capacity=4TB"),
     LostVolume { id } => format!("volume lost {id}"),
     ReplaceVolume { id } => format!("volume retire {id}"),

@@ -34,7 +34,7 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         | ReplaceVolume { .. }
         | SetLimit { .. }
         | Verify => ("See your drives", "/places"),
-        AddVolume | AddCarrier { .. } | AddFolder { .. } | PlanAdd | PlanDrive { .. } => {
+        AddVolume | AddCarrier { .. } | AddFolder { .. } | PlanAdd | PlanDrive { .. } | PlanRetire { .. } => {
             ("Add a drive", "/places#drive")
         }
         Buckets | CheckBucket | GrowBucket { .. } => ("See your buckets", "/places"),

@@ -12,7 +12,7 @@ use crate::support::clock::start_days_ahead;
 use crate::support::disk::write_at;
 use crate::support::folders::{not_backed_up, text};
 use crate::support::photos::one;
-use crate::support::{Cluster, assert_same, disk, eventually, fs, tree};
+use crate::support::{Cluster, assert_same, column, disk, eventually, fs, tree, warns};
 use crate::trees::Plugged;
 use crate::words;
 
@@ -44,6 +44,22 @@ fn the_laptop_keeps_nothing_of_the_archive_and_a_further_drive_gets_the_third_co
         status["shoots"][0]["rule"]["copies"]["survives_volumes"] == 2
     });
     assert_eq!(cluster.ask("studio", &free).done()["freed"]["files"], 3);
+}
+
+#[test]
+fn a_drive_is_not_retired_while_it_stands_in_for_originals() {
+    let cluster = laptop();
+    let [jobs, bin] = ["Jobs", "bin"].map(|name| cluster.place(name));
+    protect(&cluster, &jobs);
+    let is_retired =
+        |status: &Value| column(&status["volumes"], "state").iter().any(|state| *state == "retired");
+    cluster.ask("studio", &words!["volume", "retire", cluster.volume("studio", "usb")]).done();
+    cluster.until("studio", "the laptop has the pieces", is_retired);
+    fs::rename(&jobs, &bin).expect("moved");
+    cluster.until("studio", "it is kept", |status| warns(status, "Put those originals back"));
+    assert!(!is_retired(&cluster.ask("studio", &words!["volumes"]).done()));
+    fs::rename(&bin, &jobs).expect("moved");
+    cluster.until("studio", "it may go", is_retired);
 }
 
 #[test]

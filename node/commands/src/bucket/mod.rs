@@ -24,6 +24,7 @@ use self::error::TendingError;
 use crate::action::Action;
 use crate::app::App;
 use crate::overview::buckets::{self, BucketDoc};
+use crate::status::equipment;
 
 /// The lock that is proposed. It is renewed when 60 days remain.
 pub const LOCK_DAYS: u64 = 90;
@@ -78,7 +79,7 @@ impl Action for BucketList {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<BucketsDoc>, Failure> {
-        Ok(Outcome::done(BucketsDoc { buckets: buckets::all(&app.engine).await? }))
+        Ok(Outcome::done(BucketsDoc { buckets: equipment(app).await?.buckets }))
     }
 }
 

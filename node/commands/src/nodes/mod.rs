@@ -23,7 +23,7 @@ impl Action for Nodes {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NodesDoc>, Failure> {
-        Ok(Outcome::done(NodesDoc { nodes: status::snapshot(app, status::Shoots::None).await?.nodes }))
+        Ok(Outcome::done(NodesDoc { nodes: status::equipment(app).await?.nodes }))
     }
 }
 

@@ -20,7 +20,7 @@ use super::transfers::{
 };
 use super::volumes::volumes;
 use super::warnings::{aged, full, warnings};
-use super::{certificates, links, members, silence, versions};
+use super::{certificates, leavers, links, members, silence, versions};
 
 use crate::board::{Board, Row};
 
@@ -101,7 +101,9 @@ pub fn status(
         closed_hours(node, &transfers),
     ]
     .concat();
-    let (nodes, volumes) = (nodes(node, local), volumes(node, local, &board.used()));
+    let (mut nodes, mut volumes) = (nodes(node, local), volumes(node, local, &board.used()));
+    let kept =
+        leavers::keep_for_originals(node, names, local, board, &sight.judged, &mut nodes, &mut volumes);
     let behind = versions::behind(&nodes);
     Ok(StatusDoc {
         library: node.manifest().library().to_string(),
@@ -124,6 +126,7 @@ pub fn status(
         }),
         warnings: warnings(node, &sight.judged, local)
             .into_iter()
+            .chain(kept)
             .chain(cut_off)
             .chain(full(node, local, &volumes, verdict))
             .chain(aged(&volumes))

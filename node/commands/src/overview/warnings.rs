@@ -14,12 +14,10 @@ use safelight_drive::{DriveError, FsVolume};
 use safelight_engine::Engine;
 use safelight_engine::workers::drives::origin;
 use safelight_proto::id::{NodeId, VolumeId};
-use safelight_proto::record::Leaver;
-use safelight_proto::vocabulary::Role;
 
 use super::local::Local;
 use super::volumes::{VolumeDoc, VolumeState, drive_name};
-use super::{collisions, consent, members, newcomers, parcels};
+use super::{collisions, consent, leavers, members, newcomers, parcels};
 
 /// Clocks that differ by more than this are worth a word.
 const CLOCKS_DIFFER: Duration = Duration::from_secs(3600);
@@ -33,10 +31,7 @@ pub fn warnings(node: &Node, topology: &Topology, local: &Local) -> Vec<Notice> 
     warnings.extend(removed(node));
     warnings.extend(stranger(node));
     warnings.extend(given_up(node));
-    warnings.extend(unconfirmed_leavers(node));
-    warnings.extend(kept_for_trash(node, local));
-    warnings.extend(kept_for_absent(node, local));
-    warnings.extend(kept_for_strays(node, local));
+    warnings.extend(leavers::warnings(node, local));
     warnings.extend(newcomers::waiting(node));
     warnings.extend(members::twins(node));
     warnings.extend(failing(node).map(|text| text.offering(Step::Volumes)));
@@ -316,67 +311,4 @@ pub fn coming(engine: &Engine) -> Vec<Notice> {
         Some(text)
     };
     engine.volumes.open().into_iter().filter_map(sentence).collect()
-}
-
-/// Only a computer itself knows which of its files are not backed up.
-fn unconfirmed_leavers(node: &Node) -> impl Iterator<Item = Notice> {
-    let manifest = node.manifest();
-    let others =
-        manifest.members().iter().map(|(id, _)| id).filter(|id| **id != node.id() && !manifest.is_lost(id));
-    others.filter(|id| manifest.is_retired(&Leaver::Node(**id)) && node.may_have_backlog(id)).map(|id| {
-        notice!(
-            "leaver-unconfirmed",
-            "{} cannot go yet: it may have files that are not backed up, or deliveries to withdraw. Keep \
-             it on. If this stays, look on that computer: {}",
-            public(&node.name_of(id)),
-            Step::Status.there()
-        )
-    })
-}
-
-/// A vault cannot tell whether its strays matter, so they are only told when its drive is to go. A studio lists its own.
-fn kept_for_strays(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
-    let kept = node.manifest().each_volume().filter(|(host, info)| {
-        let is_vault = node.manifest().members().get(host).is_some_and(|member| member.role == Role::Vault);
-        let is_plain = info.bucket.is_none() && info.carried_to.is_none();
-        is_vault
-            && is_plain
-            && info.has_strays
-            && node.is_leaving(&info.volume)
-            && !node.is_given_up(&info.volume)
-    });
-    kept.map(|(_, info)| {
-        notice!(
-            "kept-for-unknown-work",
-            "{} is not retired: it has older work that your library has not heard of, and may be its only copy. Do not \
-             erase it. Add it on a studio, which can tell whether you still need that: {}",
-            public(&drive_name(node, local, &info.volume)),
-            Step::AddVolume
-        )
-    })
-}
-
-fn kept_for_trash(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
-    let volumes = node.manifest().each_volume().map(|(_, info)| info.volume);
-    volumes.filter(|volume| node.is_kept_for_trash(volume) && !node.drive_has_left(volume)).map(|volume| {
-        notice!(
-            "kept-for-trash",
-            "{} is waiting only for the trash to be erased. Keep it until it is retired: you, or another \
-             of your computers, may still take photos back from it. To see how long: {}",
-            public(&drive_name(node, local, &volume)),
-            Step::Trash
-        )
-    })
-}
-
-fn kept_for_absent(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
-    let volumes = node.manifest().each_volume().map(|(_, info)| info.volume);
-    volumes.filter(|volume| node.answers(volume) && node.is_kept_for_absent(volume)).map(|volume| {
-        notice!(
-            "kept-for-absent",
-            "{} is not retired yet: it stands in for a drive that does not answer. Do not erase it. Turn on \
-             your other computers, and plug in their drives",
-            public(&drive_name(node, local, &volume))
-        )
-    })
 }
