@@ -63,8 +63,8 @@ pub(super) fn is_missed(
     let (node, roll) = (machines[number].node(), with.roll);
     let laid_out = node.and_then(|node| node.manifest().laid_out(&roll));
     let (Some((layout, _)), Some(entry)) = (laid_out, book.rolls.get(&roll)) else { return false };
-    // On a drive that has only just come back nobody relies.
-    if !node.is_some_and(|node| node.volume_counts(&volume)) {
+    // Nobody relies on a liar's drive, or on one that has only just come back.
+    if machines[number].lies || !node.is_some_and(|node| node.volume_counts(&volume)) {
         return false;
     }
     // Nor on one that it has closed after errors.

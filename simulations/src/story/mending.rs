@@ -27,11 +27,14 @@ impl Simulation {
             entry.ransomed || entry.wish == Wish::Kept && entry.acknowledged.is_some() && seen(roll)
         };
         let ransomed: Vec<RollId> = self.book.rolls.iter().filter(wanted).map(|(roll, _)| *roll).collect();
+        // For some it may be too late by now, and a deletion that has not arrived here may still win.
+        let has_heard =
+            |roll| self.node(machine).is_some_and(|node| node.manifest().deletion(roll).is_some());
+        let is_sure = |roll| has_heard(roll) && self.comes_back(machine, *roll);
+        let unsure: Vec<RollId> = ransomed.iter().filter(|&roll| !is_sure(roll)).copied().collect();
         self.log(|| format!("machine {machine} takes {} rolls back", ransomed.len()));
-        for roll in &ransomed {
-            // For some it may be too late by now.
-            let late = !self.comes_back(machine, *roll);
-            if let Some(entry) = self.book.rolls.get_mut(roll).filter(|_| late) {
+        for roll in unsure {
+            if let Some(entry) = self.book.rolls.get_mut(&roll) {
                 entry.wish = Wish::Unclear;
             }
         }
