@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use crate::places::run_comparing;
 use crate::support::cluster::shoot_of;
 use crate::support::photos::{handful, wedding, write};
 use crate::support::{Cluster, assert_same, column, disk, fs, warns};
@@ -282,6 +283,28 @@ fn a_studio_with_files_that_are_not_backed_up_is_not_retired() {
     let added = cluster.ask("laptop", &words!["volume", "add", cluster.volume("laptop", "ssd")]);
     assert!(added.err.contains("no longer being retired"), "{added:#?}");
     assert_eq!(added.done()["volumes"][0]["state"], "ok");
+}
+
+#[test]
+fn a_drive_is_not_retired_while_a_folder_on_it_has_the_only_copy_of_some_work() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd", "hdd"]);
+    cluster.ask("studio", &words!["rule", "set", "1-1-0"]).done();
+    cluster.stop("studio");
+    let _node = run_comparing(&cluster, &[]);
+    let work = cluster.place("work");
+    cluster.ask("studio", &words!["config", "working.folder", work]).done();
+    cluster.ask("studio", &words!["volume", "retire", cluster.volume("studio", "ssd")]).done();
+    let is_retired = |status: &Value| volume_state(status, "volume-studio-ssd") == Some("retired");
+    for (folder, names) in
+        [("Catalog", &["Main.lrcat.lock", "Main.lrcat"][..]), (".safelight-set-aside", &["Jones/1.jpg"])]
+    {
+        cluster.until("studio", "it may go", is_retired);
+        names.iter().for_each(|name| write(&work.join(folder), name, name.as_bytes()));
+        let status = cluster.until("studio", "it is kept", |status| warns(status, "it also holds"));
+        assert!(!is_retired(&status), "{status:#}");
+        fs::remove_dir_all(work.join(folder)).expect("deleted");
+    }
 }
 
 #[test]

@@ -169,7 +169,7 @@ impl Mover {
                 "moving",
                 "Do not wipe {} yet. Plug your photo drives in here, and fetch your other folders: {}",
                 old,
-                Step::Restore
+                Step::FetchFolders
             ));
         }
         if steps.is_empty() && is_near && given.has_guests {

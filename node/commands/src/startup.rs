@@ -82,6 +82,7 @@ impl RunningApp {
             tasks.start(trash::doubles::Doubles::new(&app));
             tasks.start(takeover::copy::SetupBackup::new(&app));
             tasks.start(takeover::returned::ReturnedFolders(Arc::clone(&app.library)));
+            tasks.start(takeover::bequests::LateMoments(Arc::clone(&app.library)));
             tasks.start(moving::Mover::new(&app));
             tasks.start(lockout::Withdrawals::new(&app));
             if let Some(recovery) = recover::job::resume(&app) {

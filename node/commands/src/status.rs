@@ -23,7 +23,7 @@ pub use crate::overview::library::Shoots;
 use crate::overview::local::{Local, local_state};
 use crate::overview::nodes::NodeState;
 use crate::overview::volumes::VolumeState;
-use crate::overview::{buckets, elsewhere, home, journal, library, warnings};
+use crate::overview::{buckets, elsewhere, home, journal, leavers, library, warnings};
 use crate::takeover::returned;
 use crate::{links, recover, thin, trash, unreadable};
 
@@ -101,7 +101,11 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     let unread = origin::unread(&app.engine);
     catalogs::measure_deleted(&app.engine).await?;
     let worker = Arc::clone(app);
-    let local = Local { originals: Originals::of(&app.library).await?, ..local_state(&app.engine) };
+    let local = Local {
+        originals: Originals::of(&app.library).await?,
+        unstored: leavers::unstored_work(&app.library).await?,
+        ..local_state(&app.engine)
+    };
     let asked = app.engine.core.ask(move |node| {
         let home = worker.engine.home.look(worker.engine.core.is_held_up());
         library::status(node, &worker.engine, &mut worker.board.lock(), &local, shoots)

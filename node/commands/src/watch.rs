@@ -17,9 +17,7 @@ use safelight_library::Library;
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::checkout::error::WorkingError;
 use safelight_library::tally::FileTally;
-use safelight_library::watches::{
-    CardWatch, MAX_WATCHED, WatchSettings, WatchState, WatchTarget, WatchedFolder,
-};
+use safelight_library::watches::{CardWatch, MAX_WATCHED, WatchSettings, WatchState, WatchedFolder};
 use safelight_store::db::backlog::Inlet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -206,7 +204,7 @@ impl Action for WatchRemove {
         })
         .await?;
 
-        let removed = Inlet::Watched(path);
+        let removed = Inlet::of_folder(&meant);
         app.library.backlog.close(|inlet| *inlet == removed).await;
         Ok(left)
     }
@@ -248,17 +246,16 @@ impl Action for WatchLeaveOut {
 }
 
 async fn change(
-    library: &Library,
+    library: &Arc<Library>,
     change: impl FnOnce(&mut WatchSettings) -> Result<(), Failure>,
 ) -> Result<Outcome<WatchDoc>, Failure> {
     WatchSettings::change(&library.watches, &library.engine.store, change).await?;
     Ok(Outcome::done(list(library)))
 }
 
-fn list(library: &Library) -> WatchDoc {
+fn list(library: &Arc<Library>) -> WatchDoc {
     let document = |folder: WatchedFolder| {
-        let target = WatchTarget::Folder(folder.path.as_path().to_owned());
-        let course = WatchState::of_folder(&library.watches, &library.backlog, &target);
+        let course = WatchState::of_folder(&Folder::at(library, folder.path.as_path()));
         WatchedDoc {
             now_at: library.watches.now_at(folder.path.as_path()).display().to_string(),
             folder,

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use safelight_common::{Notice, Signal, Verdict, blocking};
 use safelight_engine::names::normal_name;
+use safelight_engine::settings::working_folder;
 use safelight_store::db::backlog::{Gap, Inlet};
 use safelight_store::{Store, StoreError};
 use schemars::JsonSchema;
@@ -94,6 +95,12 @@ impl Backlog {
                 // What was under way has ended with the process.
                 state.inlets.entry(inlet).or_default().insert(path, Gap { is_under_way: false, ..gap });
             }
+            if let Some(working) = store.as_deref().and_then(working_folder)
+                && let Some(gaps) = state.inlets.get(&Inlet::Working).cloned()
+            {
+                state.replace(Inlet::of_folder(&working), gaps);
+                state.replace(Inlet::Working, Gaps::new());
+            }
             Ok(Arc::new(Self {
                 changed: Signal::default(),
                 store,
@@ -111,6 +118,11 @@ impl Backlog {
 
     pub fn gaps(&self, inlet: &Inlet) -> Gaps {
         self.state.lock().inlets.get(inlet).cloned().unwrap_or_default()
+    }
+
+    /// Whether `inlet` has gaps that the owner has not left out.
+    pub fn is_open(&self, inlet: &Inlet) -> bool {
+        self.state.lock().inlets.get(inlet).is_some_and(|gaps| gaps.values().any(|gap| !gap.is_left_out))
     }
 
     /// The inlets that have gaps, sorted.
@@ -215,5 +227,40 @@ impl State {
             (inlet, path, gap)
         });
         rows.collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use safelight_engine::settings::list::WORKING_FOLDER;
+    use safelight_proto::id::LibraryId;
+    use safelight_proto::vocabulary::Site;
+    use safelight_store::Identity;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn the_gaps_that_an_earlier_version_kept_for_the_working_folder_go_to_its_path() {
+        let home = tempfile::tempdir().expect("a folder");
+        let path = home.path().join("node.redb");
+        let identity = Identity {
+            secret: [1; 32],
+            library: LibraryId([2; 32]),
+            reading_key: None,
+            name: "studio".into(),
+            site: Site::new("studio").expect("a name"),
+            hints: Vec::new(),
+        };
+        Store::create(&path, &identity, &[], &[]).expect("made");
+        let store = Arc::new(Store::open(&path).expect("opens"));
+        store.set(WORKING_FOLDER, "/work").expect("set");
+        let (photo, gap) = ("/work/1.jpg".to_owned(), file_gap("it cannot be read", None));
+        store.change_gaps(&[(Inlet::Working, photo.clone(), Some(gap))]).expect("written");
+
+        let backlog = Backlog::open(Some(Arc::clone(&store))).await.expect("opens");
+        backlog.report(Vec::new()).await;
+        let rows = store.gaps().expect("read").into_iter().map(|(inlet, path, _)| (inlet, path));
+        assert_eq!(Vec::from_iter(rows), [(Inlet::of_folder(Path::new("/work")), photo)]);
+        assert_eq!(backlog.document(None).files, 1);
     }
 }

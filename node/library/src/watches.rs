@@ -14,13 +14,12 @@ use safelight_common::{Failure, Notice, RawPath, Signal, Step, blocking, notice,
 use safelight_core::shown::quoted;
 use safelight_proto::id::Hash;
 use safelight_store::Store;
-use safelight_store::db::backlog::Inlet;
 use safelight_store::db::folders::FolderId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
 
-use crate::backlog::Backlog;
+use crate::checkout::folder::Folder;
 use crate::naming::template::Template;
 use crate::tally::{Fate, FileTally};
 
@@ -148,9 +147,9 @@ pub struct WatchState {
 
 impl WatchState {
     /// How a watched folder or the working folder fares, with its files in the backlog.
-    pub fn of_folder(watches: &Watches, backlog: &Backlog, subject: &WatchTarget) -> Self {
-        let mut course = watches.course(subject);
-        for (path, gap) in backlog.gaps(&subject.inlet()) {
+    pub fn of_folder(folder: &Folder) -> Self {
+        let mut course = folder.library.watches.course(&folder.target());
+        for (path, gap) in folder.library.backlog.gaps(&folder.inlet()) {
             let fate = if gap.is_left_out {
                 Fate::LeftOut("by your choice")
             } else if gap.is_under_way {
@@ -162,16 +161,6 @@ impl WatchState {
             course.tally.count(fate, gap.files);
         }
         course
-    }
-}
-
-impl WatchTarget {
-    /// For a watched folder or the working folder.
-    pub(crate) fn inlet(&self) -> Inlet {
-        match self {
-            Self::Folder(path) => Inlet::Watched(path.display().to_string()),
-            _ => Inlet::Working,
-        }
     }
 }
 

@@ -48,7 +48,7 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         Trash => ("See the trash", "/trash"),
         ReleaseBrake => ("Confirm it", "/trash"),
         Undelete => ("Take photos back", "/trash"),
-        Restore | RestoreAll | RefillFile { .. } => ("Bring photos back", "/recover"),
+        Restore | RestoreAll | FetchFolders | RefillFile { .. } => ("Bring photos back", "/recover"),
         Drill { .. } => ("Rehearse a loss", "/recover"),
         SupportBundle => ("Get a report", "/settings"),
         Links | EndLink => ("See your links", "/links"),

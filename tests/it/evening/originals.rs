@@ -216,7 +216,7 @@ fn originals_that_were_emptied_or_removed_are_no_copy() {
     assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
     let photo = work.join(tree(&work).into_keys().next().expect("its copy"));
     fs::write(&photo, "").expect("emptied");
-    until_advised(&cluster, "delete it there and bring it back");
+    until_advised(&cluster, "bring back the save before");
     cluster.ask("studio", &words!["verify"]).exit(3);
     fs::remove_file(&photo).expect("removed");
     cluster.until("studio", "that is recorded", |_| {

@@ -1,7 +1,7 @@
 //! Absent is not empty, and the same path is not the same folder.
 
 use super::{Plugged, studio};
-use crate::reused::recorded;
+use crate::reused::{recorded, work_in};
 use crate::support::folders::until_files;
 use crate::support::photos::write;
 use crate::support::{Cluster, assert_same, fs, tree, warns};
@@ -101,6 +101,43 @@ fn a_drive_that_leaves_right_after_a_copy_is_not_safe() {
         warns(status, "since another has its name")
             && status["not_backed_up"].to_string().contains("taken its old path")
     });
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn work_on_an_unplugged_drive_still_counts_when_another_working_folder_is_chosen() {
+    let mut cluster = Cluster::easily_safe();
+    let (point, image) = (cluster.place("media/T7"), cluster.place("image"));
+    let Some(drive) = Plugged::at(&point, &image, "ext4") else { return };
+    let [jobs, other] = [point.join("Jobs"), cluster.place("other")];
+    work_in(&cluster, "studio", &jobs);
+    // The library has nothing of this folder yet.
+    ["Main.lrcat.lock", "Main.lrcat"].iter().for_each(|name| write(&jobs, name, name.as_bytes()));
+    cluster.until("studio", "it is seen", |status| warns(status, "close Lightroom"));
+    drop(drive);
+    let is_told =
+        |status: &serde_json::Value| status["not_backed_up"].to_string().contains("unplugged before");
+    cluster.until("studio", "she is told", is_told);
+    let said = cluster.ask("studio", &words!["config", "working.folder", other]);
+    assert!(said.err.contains("watched from now on"), "{said:#?}");
+    write(&other, "Jones/1.jpg", b"a photo");
+    until_files(&cluster, "Jones", 1);
+    cluster.kill("studio");
+    cluster.start("studio");
+    assert!(is_told(&cluster.status("studio")));
+
+    let _drive = Plugged::at(&point, &image, "ext4");
+    fs::remove_file(jobs.join("Main.lrcat.lock")).expect("closed");
+    recorded(&cluster, &jobs);
+    cluster.until("studio", "it is in", |status| status["verdict"] == "safe");
+}
+
+#[test]
+fn a_former_working_folder_that_is_not_found_is_named() {
+    let (cluster, work) = studio();
+    fs::remove_dir_all(&work).expect("deleted");
+    let said = cluster.ask("studio", &words!["config", "working.folder", cluster.place("other")]);
+    assert!(said.err.contains("was not found, and is no longer backed up"), "{said:#?}");
 }
 
 #[cfg(target_os = "linux")]

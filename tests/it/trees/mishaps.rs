@@ -4,7 +4,7 @@ use super::{studio, take_card};
 use crate::reused::{contents, recorded, work_in};
 use crate::support::disk::copy_all;
 use crate::support::folders::until_files;
-use crate::support::moments::{fire, fire_destroying, studio_and_friend};
+use crate::support::moments::{fire, fire_destroying, studio_and_friend, until_friend_has_all};
 use crate::support::photos::write;
 use crate::support::{assert_same, fs, tree, warns};
 use crate::words;
@@ -56,6 +56,71 @@ fn cut_photo_is_named(folder_survives: bool) {
     for said in [copied, cluster.ask("new", &words!["working", "restore"])] {
         assert!(said.err.contains("'Smith/IMG_2.NEF' looks damaged"), "{said:#?}");
     }
+}
+
+#[test]
+fn one_photo_that_was_cut_short_is_put_right_in_its_folder_and_in_its_shoot() {
+    let (cluster, work) = studio();
+    let photo = work.join("Smith/IMG_2.NEF");
+    let good = fs::read(&photo).expect("read");
+    fs::write(&photo, "").expect("cut");
+    recorded(&cluster, &work);
+    cluster.ask("studio", &words!["working", "restore", "--only", "Smith"]).done();
+    assert!(fs::read(&photo).expect("read").is_empty(), "only a file that is named loses its last save");
+    cluster.ask("studio", &words!["working", "restore", "--only", photo]).done();
+    let back = cluster.restore_all("studio", "back", &["--latest"]);
+    let name = tree(&back).into_keys().find(|path| path.ends_with("IMG_2.NEF")).expect("its plain name");
+    assert!([photo, back.join(name)].iter().all(|path| fs::read(path).expect("read") == good));
+}
+
+#[test]
+fn work_that_turns_up_after_a_recovery_comes_into_the_restored_folder() {
+    late_work_comes(true);
+}
+
+#[test]
+fn work_that_turns_up_before_the_restore_takes_the_place_of_the_older() {
+    late_work_comes(false);
+}
+
+/// The last work reached only a vault that is off during the recovery.
+fn late_work_comes(is_restored: bool) {
+    let (mut cluster, work) = studio_and_friend();
+    cluster.join("cloud", &["cloud"]);
+    cluster.ask("studio", &words!["rule", "set", "3-1-1"]).done();
+    write(&work, "Smith/notes.txt", b"of Monday");
+    recorded(&cluster, &work);
+    until_friend_has_all(&cluster);
+    cluster.stop("friend");
+    cluster.ask("studio", &words!["rule", "set", "2-1-1"]).done();
+    cluster.ask("studio", &words!["lost", "friend"]).json();
+    write(&work, "Smith/notes.txt", b"of Monday and Tuesday");
+    write(&work, "Jones/1.jpg", b"a later job");
+    recorded(&cluster, &work);
+    cluster.until("studio", "the cloud has it", |status| status["verdict"] == "safe");
+    let went = tree(&work);
+    cluster.stop("cloud");
+    cluster.burn("studio");
+    fs::remove_dir_all(&work).expect("burnt");
+
+    cluster.start("friend");
+    let recover =
+        [cluster.recover_words("new", &cluster.address("friend")), cluster.volume_words("new", &["ssd"])];
+    cluster.ask("new", &recover.concat()).json();
+    cluster.start("new");
+    let again = cluster.place("again");
+    work_in(&cluster, "new", &again);
+    cluster.until("new", "she is asked", |status| warns(status, "1 file is missing"));
+    if is_restored {
+        cluster.ask("new", &words!["working", "restore"]).done();
+    }
+    cluster.start("cloud");
+    cluster.introduce("cloud", "new");
+    cluster.until("new", "she is asked again", |status| warns(status, "2 files are missing"));
+    // A moment can arrive before the lists of its files.
+    cluster
+        .until("new", "all is back", |_| cluster.ask("new", &words!["working", "restore"]).code == Some(0));
+    assert_same(&went, &again);
 }
 
 #[test]

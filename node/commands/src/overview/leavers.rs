@@ -1,12 +1,16 @@
 //! Why a drive or a computer is not retired yet.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use safelight_common::notice::public;
-use safelight_common::{Notice, Step, notice};
+use safelight_common::{Failure, Notice, Step, notice};
 use safelight_core::node::Node;
 use safelight_core::place::Topology;
 use safelight_engine::names::Names;
+use safelight_library::Library;
+use safelight_library::checkout::folder::Folder;
 use safelight_proto::record::Leaver;
 use safelight_proto::vocabulary::Role;
 
@@ -23,9 +27,26 @@ pub fn warnings(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
         .chain(kept_for_strays(node, local))
 }
 
-/// The core retires a drive by shards alone, since it knows no folders. This shows it and its computer as leaving while it
-/// has the copy that some originals are not, and returns the warnings that say so.
-pub fn keep_for_originals(
+/// A folder with work that the library lacks.
+pub struct UnstoredWork {
+    folder: PathBuf,
+    device: String,
+}
+
+/// Such folders on this computer, while one of its drives is leaving.
+pub async fn unstored_work(library: &Arc<Library>) -> Result<Vec<UnstoredWork>, Failure> {
+    let (mut all, own) = (Vec::new(), library.engine.volumes.ids());
+    if library.engine.core.ask(move |node| own.iter().any(|id| node.is_leaving(id))).await? {
+        for folder in Folder::all(library).into_iter().filter(Folder::has_unstored_work) {
+            all.push(UnstoredWork { folder: folder.now_at(), device: folder.with(Folder::device).await? });
+        }
+    }
+    Ok(all)
+}
+
+/// The core retires a drive by shards alone, since it knows no folders. This shows it and its computer as leaving while a
+/// folder needs it, and returns the warnings that say so.
+pub fn keep_for_folders(
     node: &Node,
     names: &Names,
     local: &Local,
@@ -38,29 +59,62 @@ pub fn keep_for_originals(
     if !node.can_read() || !volumes.iter().any(is_retired) {
         return Vec::new();
     }
-    let staying = node.without_leaving(judged);
-    let [with, without] = [judged, &staying].map(|drives| (drives, local.originals.beside(node, drives)));
-    let needy = board
-        .rows()
-        .filter(|row| row.lacks_originals(node, names, &without) && !row.lacks_originals(node, names, &with));
-    let holders: BTreeSet<_> = needy.flat_map(|row| board.holders(row)).collect();
-    let needed: BTreeSet<_> = holders.iter().filter(|id| node.answers(id)).map(ToString::to_string).collect();
-    let keep = |volume: &mut VolumeDoc| {
+    let (stand_ins, mut warnings) = (stand_ins_for_originals(node, names, local, board, judged), Vec::new());
+    let beside = drives_with(&local.unstored, node, judged);
+    for volume in volumes.iter_mut().filter(|volume| is_retired(volume)) {
+        warnings.push(match beside.get(&volume.id) {
+            Some(folder) => notice!(
+                "kept-for-folder",
+                "{} is not retired yet: it also holds {}, where some work is not backed up. Do not erase it. Close your \
+                 editor, and see to the other warnings about that folder",
+                public(&volume.name),
+                folder
+            ),
+            None if stand_ins.contains(&volume.id) => notice!(
+                "kept-for-originals",
+                "{} is not retired yet: some originals are missing, or share a drive with their backup, so it has a copy \
+                 that your rule needs. Do not erase it. Put those originals back, or add another drive: {}",
+                public(&volume.name),
+                Step::AddVolume
+            ),
+            None => continue,
+        });
         volume.state = VolumeState::Leaving;
         if let Some(host) =
             nodes.iter_mut().find(|host| host.id == volume.node && host.state == NodeState::Retired)
         {
             (host.state, host.leaving) = (NodeState::Online, true);
         }
-        notice!(
-            "kept-for-originals",
-            "{} is not retired yet: some originals are missing, or share a drive with their backup, so it has a copy \
-             that your rule needs. Do not erase it. Put those originals back, or add another drive: {}",
-            public(&volume.name),
-            Step::AddVolume
-        )
-    };
-    volumes.iter_mut().filter(|volume| is_retired(volume) && needed.contains(&volume.id)).map(keep).collect()
+    }
+    warnings
+}
+
+/// The ids of the leaving volumes that have the copy which some originals are not.
+fn stand_ins_for_originals(
+    node: &Node,
+    names: &Names,
+    local: &Local,
+    board: &Board,
+    judged: &Topology,
+) -> BTreeSet<String> {
+    let staying = node.without_leaving(judged);
+    let [with, without] = [judged, &staying].map(|drives| (drives, local.originals.beside(node, drives)));
+    let needy = board
+        .rows()
+        .filter(|row| row.lacks_originals(node, names, &without) && !row.lacks_originals(node, names, &with));
+    let holders: BTreeSet<_> = needy.flat_map(|row| board.holders(row)).collect();
+    holders.iter().filter(|id| node.answers(id)).map(ToString::to_string).collect()
+}
+
+/// The ids of the volumes that may be erased together with some `work`, each with its folder.
+fn drives_with<'a>(work: &'a [UnstoredWork], node: &Node, judged: &Topology) -> BTreeMap<String, &'a Path> {
+    let mut all = BTreeMap::new();
+    for UnstoredWork { folder, device } in work {
+        let apart = node.apart_from(judged, device);
+        let beside = judged.volumes().iter().filter(|view| apart.volume(view.id).is_none());
+        all.extend(beside.map(|view| (view.id.to_string(), folder.as_path())));
+    }
+    all
 }
 
 fn kept_for_rule(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {

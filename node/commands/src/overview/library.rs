@@ -102,8 +102,7 @@ pub fn status(
     ]
     .concat();
     let (mut nodes, mut volumes) = (nodes(node, local), volumes(node, local, &board.used()));
-    let kept =
-        leavers::keep_for_originals(node, names, local, board, &sight.judged, &mut nodes, &mut volumes);
+    let kept = leavers::keep_for_folders(node, names, local, board, &sight.judged, &mut nodes, &mut volumes);
     let behind = versions::behind(&nodes);
     Ok(StatusDoc {
         library: node.manifest().library().to_string(),

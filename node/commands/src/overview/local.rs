@@ -10,6 +10,7 @@ use safelight_net::Connection;
 use safelight_net::meter::Sent;
 use safelight_proto::id::{NodeId, VolumeId};
 
+use super::leavers::UnstoredWork;
 use super::links::Speeds;
 
 /// Connections, volumes and settings of this node.
@@ -28,6 +29,8 @@ pub struct Local {
     /// Older drives are to be replaced.
     pub volume_age: Duration,
     pub originals: Originals,
+    /// See [`unstored_work`](super::leavers::unstored_work).
+    pub unstored: Vec<UnstoredWork>,
 }
 
 pub fn local_state(engine: &Engine) -> Local {
@@ -39,6 +42,7 @@ pub fn local_state(engine: &Engine) -> Local {
         speeds: Speeds::measured(engine),
         opens_at: engine.gate.opens_at(),
         originals: Originals::default(),
+        unstored: Vec::new(),
         volume_age: settings::volume_age(&engine.store),
     }
 }

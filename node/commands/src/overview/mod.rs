@@ -8,7 +8,7 @@ pub mod document;
 pub mod elsewhere;
 pub(crate) mod home;
 pub(crate) mod journal;
-mod leavers;
+pub(crate) mod leavers;
 pub(crate) mod library;
 pub mod links;
 pub mod local;

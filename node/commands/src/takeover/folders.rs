@@ -58,19 +58,21 @@ impl FormerFolder {
     pub(crate) fn keep(mut self, store: &Store) -> Result<(), StoreError> {
         self.now_at =
             self.now_at.or_else(|| Self::all(store).into_iter().find(|one| one.path == self.path)?.now_at);
-        if let Some((to, bequest)) = self
-            .now_at
-            .as_ref()
-            .zip(Bequest::of(store, Some(Path::new(&self.path))))
-            .filter(|_| self.shoot.is_some())
-        {
-            Bequest::keep(store, Some(to.as_path()), Some(bequest))?;
-        }
+        self.pass_bequest_on(store)?;
         change_document(store, KEY, |all: &mut Vec<Self>| {
             all.retain(|one| one.path != self.path);
             all.push(self);
             all.sort_by_key(|one| (one.shoot.is_some(), one.path.clone()));
         })
+    }
+
+    /// Blocks.
+    pub(super) fn pass_bequest_on(&self, store: &Store) -> Result<(), StoreError> {
+        let bequest = Bequest::of(store, Some(Path::new(&self.path))).filter(|_| self.shoot.is_some());
+        match self.now_at.as_ref().zip(bequest) {
+            Some((to, bequest)) => Bequest::keep(store, Some(to.as_path()), Some(bequest)),
+            None => Ok(()),
+        }
     }
 
     /// The protected folder that goes on from it.

@@ -4,6 +4,7 @@
 
 mod access;
 mod apply;
+pub(crate) mod bequests;
 pub(crate) mod copy;
 pub(crate) mod damage;
 pub mod folders;
@@ -22,8 +23,6 @@ use safelight_engine::settings::apply as apply_settings;
 use safelight_engine::settings::list::WORKING_FOLDER;
 use safelight_folders::history::{History, folders_at, latest_at};
 use safelight_library::Library;
-use safelight_library::checkout::drive::as_path;
-use safelight_library::checkout::origins::Bequest;
 use safelight_library::folders::Studios;
 use safelight_library::journal::{PREDECESSORS, checked_histories, lineage, succeed};
 use safelight_library::listing::as_of::AsOf;
@@ -37,6 +36,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use self::apply::Taken;
+use self::bequests::{Passed, bequeath};
 use self::copy::Parts;
 use crate::accounts::People;
 use crate::action::Action;
@@ -78,7 +78,7 @@ pub struct TakeoverDoc {
 }
 
 /// A takeover as it is stored. The JSON of advice has no steps, and pages make buttons of them.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
 struct Kept {
     at_ms: u64,
     done: TakeoverDoc,
@@ -86,17 +86,27 @@ struct Kept {
     /// The typed form of each thing to do. Older versions keep only the steps.
     #[serde(default)]
     notices: serde_json::Value,
+    /// Nothing if an earlier state was asked for, or the studio was stolen.
+    #[serde(default)]
+    passed: Option<Passed>,
+}
+
+impl Kept {
+    /// The last one, unless that was long ago.
+    fn recent(store: &Store) -> Option<Self> {
+        store.document::<Option<Self>>(KEY).filter(|kept| wall_millis() < kept.at_ms + SHOWN_MS)
+    }
 }
 
 impl TakeoverDoc {
     /// What came of the last takeover on this computer, unless that was long ago.
     pub fn last(store: &Store) -> Option<Self> {
-        let Kept { at_ms, mut done, steps, notices } = store.document::<Option<Kept>>(KEY)?;
+        let Kept { mut done, steps, notices, .. } = Kept::recent(store)?;
         for (at, (notice, steps)) in done.to_do.iter_mut().zip(steps).enumerate() {
             *notice = steps.into_iter().fold(notice.clone(), Notice::offering);
             notice.restore(&notices[at]);
         }
-        (wall_millis() < at_ms + SHOWN_MS).then_some(done)
+        Some(done)
     }
 
     /// One warning for each folder of that studio that has no successor here yet.
@@ -162,19 +172,13 @@ impl Takeover {
         done.to_do = damage::in_setup(&parts, is_whole);
         done.working_folder =
             working.map(|(history, _)| String::from_utf8_lossy(&history.folder).into_owned());
-        // The latest comes last, and counts.
-        for (history, mark) in
-            folders.iter().rev().filter(|(history, _)| history.subject != Subject::Imported)
-        {
-            let watched = (history.subject == Subject::Watched).then(|| as_path(&history.folder).to_owned());
-            let bequest = Bequest::new(history.id, mark.id);
-            with_store(engine, move |store| Bequest::keep(store, watched.as_deref(), Some(bequest))).await?;
-        }
+        bequeath(engine, &folders).await?;
+        let passed = (self.as_of.is_none() && !self.stolen).then(|| Passed::new(studio, &folders));
         let latest = setup_of(engine, &all, studio, None).await?;
         self.apply(heir, studio, parts, &latest, &mut done).await?;
         let steps = done.to_do.iter().map(|advice| advice.steps().cloned().collect()).collect();
         let notices = done.to_do.iter().map(Notice::to_stored).collect();
-        let kept = Kept { at_ms: wall_millis(), done: done.clone(), steps, notices };
+        let kept = Kept { at_ms: wall_millis(), done: done.clone(), steps, notices, passed };
         with_store(engine, move |store| {
             succeed(store, &former).and_then(|()| store.keep_document(KEY, &kept))
         })

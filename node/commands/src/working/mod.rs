@@ -23,7 +23,7 @@ use safelight_library::checkout::{Checkout, Manner};
 use safelight_library::folders::FolderChoice;
 use safelight_library::folders::back::{ChangesDoc, Chosen, Refilled, go_back};
 use safelight_library::folders::free::FreedDoc;
-use safelight_library::folders::refill::{Totals, ask_for_removed, count, forget, refill};
+use safelight_library::folders::refill::{Totals, ask_for, count, forget, refill};
 use safelight_library::folders::succession::{fill_from_former, tell_of_other_studios};
 use safelight_library::layout::Members;
 use safelight_library::listing::as_of::AsOf;
@@ -178,10 +178,8 @@ impl Action for Working {
         let changes = changes.or(Some(made)
             .filter(|made| made.moment.is_some() || !made.set_aside.is_empty() || !made.replaced.is_empty()));
         let Totals { files, bytes, missing } = folder.with(count).await?;
-        let target = folder.target();
-        let WatchState { problem, tally, unplugged_since_ms, .. } =
-            WatchState::of_folder(&library.watches, &library.backlog, &target);
-        library.watches.note_missing(target, missing);
+        let WatchState { problem, tally, unplugged_since_ms, .. } = WatchState::of_folder(&folder);
+        library.watches.note_missing(folder.target(), missing);
         // What was found before going back is out of date.
         let (problem, tally) = if changes.is_none() { (problem, tally) } else { Default::default() };
         let is_whole = changes.as_ref().is_none_or(|changes| changes.unavailable.is_empty())
@@ -267,7 +265,7 @@ impl WorkingRestore {
             tell_of_other_studios(folder, reporter).await?;
         }
         let with_freed = !paths.is_empty();
-        if !self.dry_run && !folder.with(move |folder| ask_for_removed(folder, &paths)).await? {
+        if !self.dry_run && !folder.with(move |folder| ask_for(folder, &paths)).await? {
             return Err(Failure::usage("the folder has had nothing at such a path").next(Step::History));
         }
         refill(

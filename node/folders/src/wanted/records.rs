@@ -9,7 +9,9 @@ use crate::disk::Found;
 use crate::lineage::{Author, id, includes};
 use crate::names::beside;
 use crate::scan::Scan;
-use crate::tree::{Edits, Path, Tree, bare, files, missing, package, path_of, sound, tombstone};
+use crate::tree::{
+    Edits, Path, Tree, bare, file_at, files, looks_damaged, missing, package, path_of, sound, tombstone,
+};
 use crate::view::new_work;
 
 /// A person says that the folder is meant as it lies.
@@ -38,6 +40,12 @@ pub fn revive(tree: &Tree, author: Author) -> Edits {
         (path_of(key).to_vec(), Some(Item::File(missing(&author.sign(key, file.clone(), Some(file)), None))))
     };
     removed.into_iter().map(back).collect()
+}
+
+/// A person wants the state before a save that looks damaged. It is missing, and replaces that save.
+pub fn undo_damage(tree: &Tree, path: &[u8]) -> Edits {
+    let damaged = file_at(tree, path).filter(|file| looks_damaged(file) && package(path).is_none());
+    Edits::from_iter(damaged.map(|file| (path.to_vec(), Some(Item::File(missing(sound(file), Some(file)))))))
 }
 
 /// Another drive stands in for the folder's. What differs on it is missing, however few files that are.
@@ -88,10 +96,16 @@ pub fn inherit(own: &Tree, theirs: &Tree) -> Edits {
         }
         let absent = if file.presence == Presence::There { missing(file, None) } else { file.clone() };
         let is_behind = |(path, mine): &&(&Path, &FileItem)| {
-            mine.presence == Presence::There && includes(file, mine) && !edits.contains_key(*path)
+            matches!(mine.presence, Presence::There | Presence::Missing)
+                && includes(file, mine)
+                && !edits.contains_key(*path)
         };
         let (to, record) = match (kin.iter().find(is_behind), here) {
             (Some((_, mine)), _) if mine.hash == file.hash => continue,
+            (Some((path, mine)), _) if mine.presence == Presence::Missing => (
+                (*path).clone(),
+                FileItem { doubt: mine.doubt, other: mine.other.clone(), ..missing(file, None) },
+            ),
             (Some((path, mine)), _) => ((*path).clone(), missing(file, Some(mine))),
             // Its package is not mixed with another state of it.
             (_, Some(mine))

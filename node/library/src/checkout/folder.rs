@@ -25,6 +25,7 @@ use safelight_platform::path::real;
 use safelight_proto::id::HistoryId;
 use safelight_proto::journal::{Item, Presence};
 use safelight_store::Store;
+use safelight_store::db::backlog::Inlet;
 use safelight_store::db::folders::{FolderId, FolderState, Place};
 
 use super::drive::Drive;
@@ -83,6 +84,10 @@ impl Folder {
     /// Never blocks.
     pub fn target(&self) -> WatchTarget {
         if self.is_working() { WatchTarget::Working } else { WatchTarget::Folder(self.path.clone()) }
+    }
+
+    pub fn inlet(&self) -> Inlet {
+        Inlet::of_folder(&self.path)
     }
 
     /// Does blocking work with it.
@@ -294,6 +299,11 @@ impl Folder {
     /// When it was last seen, if that is because its drive is unplugged.
     pub fn unplugged_since_ms(&self) -> Result<Option<u64>, Failure> {
         Ok(self.state()?.place.filter(place::is_unplugged).map(|place| place.seen_ms))
+    }
+
+    /// The drives that it was last seen on.
+    pub fn device(&self) -> Result<String, Failure> {
+        Ok(self.state()?.place.and_then(|place| place.device).unwrap_or(place::UNKNOWN_DEVICE.into()))
     }
 
     /// Whether it was deleted or moved, or its drive was replaced. Never blocks.

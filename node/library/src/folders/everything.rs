@@ -109,11 +109,10 @@ async fn exports(
     for export in found {
         let is_same = |other: &Export| other.at.name() == export.at.name() && has_all(other, &export);
         if export.items().next().is_some() && !exports.iter().any(is_same) {
-            let name = names.name(&export.at.name());
-            export.at.announce(&studios, reporter);
-            reporter.notice(format!("It comes back as the folder {name}."));
+            let export = Export { below: names.name(&export.at.name()) + "/", ..export };
+            export.announce(&studios, reporter);
             export.tell_of_exceptions(&export.at.inherited_damage(engine).await?, reporter);
-            exports.push(Export { below: name + "/", ..export });
+            exports.push(export);
         }
     }
     Ok(exports)

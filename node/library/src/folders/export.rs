@@ -14,7 +14,7 @@ use safelight_proto::journal::{FileItem, Item, Presence};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{FolderAt, FolderChoice, all, left_out};
+use super::{FolderAt, FolderChoice, Studios, all, left_out};
 use crate::checkout::account::{tell_of_damaged, tell_of_untagged, text};
 use crate::checkout::contents::{NOT_IN_LIBRARY, Sources};
 use crate::checkout::folder::author;
@@ -54,8 +54,8 @@ pub async fn restore_folders(
     let (histories, studios) = all(engine).await?;
     let mut exports = Vec::new();
     for (at, below) in with_names(request.choice.among(&histories, &studios)?, &request.choice) {
-        at.announce(&studios, reporter);
         let mut export = Export { tree: at.tree(engine).await?, at, below };
+        export.announce(&studios, reporter);
         request.only.iter().try_for_each(|path| narrow(&mut export, path))?;
         export.tell_of_exceptions(&export.at.inherited_damage(engine).await?, reporter);
         exports.push(export);
@@ -160,6 +160,14 @@ pub(crate) struct Export {
 }
 
 impl Export {
+    /// Says which moment it is, and where it goes.
+    pub(crate) fn announce(&self, studios: &Studios, reporter: &Reporter) {
+        self.at.announce(studios, reporter);
+        if let Some(name) = self.below.strip_suffix('/') {
+            reporter.notice(format!("It comes back as the folder {name}."));
+        }
+    }
+
     /// The editor knows freed files by their paths, too.
     pub(super) fn include_freed(&mut self) {
         for item in self.tree.values_mut() {

@@ -8,7 +8,7 @@ use safelight_common::units::sample;
 use safelight_common::{Failure, Step, notice};
 use safelight_core::files::Rank;
 use safelight_folders::tree::{Path, Tree, is_missing, is_within, on_disk, package, parent, path_of};
-use safelight_folders::wanted::{accept, restore, revive};
+use safelight_folders::wanted::{accept, restore, revive, undo_damage};
 use safelight_proto::id::HistoryId;
 use safelight_proto::journal::{Item, Presence, Suspicion};
 
@@ -152,9 +152,9 @@ fn inherited(folder: &Folder) -> Result<Tree, Failure> {
     Ok(inherited_damage(folder.store(), source)?)
 }
 
-/// Has the files that were removed at these paths come back, unless something there is missing or freed. Returns whether anything
-/// was ever recorded at each. Blocks.
-pub fn ask_for_removed(folder: &Folder, paths: &[Path]) -> Result<bool, Failure> {
+/// Has the files that were removed at these paths come back, unless something there is missing or freed; for a single file whose
+/// last save looks damaged, the save before. Returns whether anything was ever recorded at each. Blocks.
+pub fn ask_for(folder: &Folder, paths: &[Path]) -> Result<bool, Failure> {
     let _alone = folder.lock();
     for meant in paths {
         let part = folder.recorded(|key, _| is_within(path_of(key), meant))?;
@@ -164,6 +164,7 @@ pub fn ask_for_removed(folder: &Folder, paths: &[Path]) -> Result<bool, Failure>
         if !part.values().any(is_absent) {
             folder.record(&revive(&part, author()?))?;
         }
+        folder.record(&undo_damage(&part, meant))?;
     }
     Ok(true)
 }

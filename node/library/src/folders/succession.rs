@@ -37,17 +37,11 @@ pub async fn choose(library: &Arc<Library>, value: &str) -> Result<Vec<Notice>, 
     library.watches.send_gathered().await;
     moments::written(library).await;
     let mut stays = None;
-    if let Some((old, new)) = old.zip(new)
-        && old.with(move |old| hand_over(old, &new.path)).await?
-    {
-        stays = Some(WatchedFolder::of_jobs(&old.path));
+    if let Some((old, new)) = old.zip(new) {
+        let fate = old.with(move |old| hand_over(old, &new.path)).await?;
+        stays = (fate == Former::Watched).then(|| WatchedFolder::of_jobs(&old.path));
+        told.extend(fate.told(&old.path));
     }
-    told.extend(stays.as_ref().map(|old| {
-        notice!(
-            "Your former working folder {} is watched from now on, so edits there are still backed up.",
-            old.path.as_path()
-        )
-    }));
     // In this order a crash leaves no folder unwatched.
     let store = &library.engine.store;
     if let Some(old) = stays {
@@ -85,8 +79,35 @@ fn create(folder: &Folder) -> Result<Option<Notice>, Failure> {
     }))
 }
 
-/// Returns whether the old folder is to be watched. Blocks.
-fn hand_over(old: &Folder, new: &Path) -> Result<bool, Failure> {
+/// What becomes of the former working folder.
+#[derive(Clone, Copy, PartialEq)]
+enum Former {
+    Watched,
+    NotFound,
+    /// It has nothing, or lies in the new one.
+    NotNeeded,
+}
+
+impl Former {
+    fn told(self, path: &Path) -> Option<Notice> {
+        match self {
+            Self::Watched => Some(notice!(
+                "Your former working folder {} is watched from now on, so edits there are still backed up.",
+                path
+            )),
+            Self::NotFound => Some(notice!(
+                "Your former working folder {} was not found, and is no longer backed up. If it turns up, it may have \
+                 work that the library lacks, so watch it: {}",
+                path,
+                Step::WatchJobs { folder: path.display().to_string() }
+            )),
+            Self::NotNeeded => None,
+        }
+    }
+}
+
+/// Blocks.
+fn hand_over(old: &Folder, new: &Path) -> Result<Former, Failure> {
     let (top, has_files) = (old.mount(false).ok().map(|mounted| mounted.drive.top), count(old)?.files > 0);
     let is_same = top.as_ref() == Some(&real(new));
     // The new one may be a copy of the damage.
@@ -97,11 +118,12 @@ fn hand_over(old: &Folder, new: &Path) -> Result<bool, Failure> {
     {
         Bequest::keep(old.store(), Some(new), Some(Bequest::new(history.id, last.id)))?;
     }
-    Ok((has_files || is_damaged)
-        && match top {
-            Some(top) => !top.starts_with(real(new)),
-            None => old.unplugged_since_ms()?.is_some(),
-        })
+    Ok(match top {
+        _ if !(has_files || is_damaged || old.library.backlog.is_open(&old.inlet())) => Former::NotNeeded,
+        Some(top) if top.starts_with(real(new)) => Former::NotNeeded,
+        None if old.unplugged_since_ms()?.is_none() => Former::NotFound,
+        _ => Former::Watched,
+    })
 }
 
 /// Who asks to restore a working folder that never had anything means the one before. Blocks.

@@ -59,9 +59,10 @@ pub async fn lack(
         )
         .offering(Step::AddVolume),
         false => notice!(
-            "Take the card in with a working folder that is plugged in and has room: {}. If you have removed its files there, put the shoot back: {}",
+            "Take the card in with a working folder that is plugged in and has room: {}. If you have removed its files there, put the shoot back: {}. If one is damaged there: {}",
             Step::WorkingFolder,
-            Step::RestoreShoot
+            Step::RestoreShoot,
+            Step::Status
         ),
     };
     let absent = with_store(engine, move |store| count_absent(store, &folders, wanted)).await?;

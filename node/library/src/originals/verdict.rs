@@ -15,7 +15,6 @@ use safelight_proto::vocabulary::Rule;
 use super::log::CheckLog;
 use crate::checkout::account::text;
 use crate::checkout::folder::Folder;
-use crate::checkout::place::UNKNOWN_DEVICE;
 use crate::context::Library;
 use crate::watches::Share;
 
@@ -47,10 +46,10 @@ impl Originals {
             return Ok(all);
         }
         for (at, folder) in Folder::all(library).into_iter().enumerate() {
-            let (place, log, census) = folder
+            let (device, log, census) = folder
                 .with(|folder| {
                     Ok((
-                        folder.state()?.place,
+                        folder.device()?,
                         CheckLog::of(&folder.library.engine, &folder.path)?,
                         folder.census()?,
                     ))
@@ -63,7 +62,6 @@ impl Originals {
                     log.unread.get(shoot).map(|path| text(path)),
                 ));
             }
-            let device = place.and_then(|place| place.device).unwrap_or(UNKNOWN_DEVICE.into());
             all.folders.push(Holder {
                 path: folder.now_at(),
                 device,
@@ -128,7 +126,7 @@ impl Judge<'_> {
                 (
                     "at least one of its originals looks damaged".into(),
                     notice!(
-                        "check {} in {}. If it does not open, delete it there and bring it back: `{}`. If it is fine: `{}`",
+                        "check {} in {}. If it does not open, bring back the save before: `{}`. If it is fine: `{}`",
                         text(file),
                         path,
                         Step::RefillFile { path: quoted(path), file: text(file) },

@@ -56,8 +56,9 @@ impl Found {
         for (at, below) in
             with_names(choice.among(&histories.cloned().collect::<Vec<_>>(), &Studios::default())?, choice)
         {
-            at.announce(&Studios::default(), reporter);
-            exports.push(Export { tree: at.view(self.journal.0.tree(at.history.id, at.mark.id)), at, below });
+            let export = Export { tree: at.view(self.journal.0.tree(at.history.id, at.mark.id)), at, below };
+            export.announce(&Studios::default(), reporter);
+            exports.push(export);
         }
         exports.iter().for_each(|export| export.tell_of_exceptions(&Default::default(), reporter));
         let wanted: HashSet<Hash> = exports.iter().flat_map(Export::items).map(|file| file.hash).collect();

@@ -16,6 +16,7 @@ use safelight_common::{Failure, Signal, blocking};
 use safelight_engine::tasks::{Job, Next, Tasks, Worker};
 use safelight_platform::memory;
 
+use crate::checkout::folder::Folder;
 use crate::context::Library;
 use crate::drill::schedule;
 use crate::index;
@@ -54,8 +55,9 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
 }
 
 /// Whether files were handed to this computer that the library does not have yet.
-pub fn has_backlog(library: &Library) -> bool {
-    watch::is_busy(library)
+pub fn has_backlog(library: &Arc<Library>) -> bool {
+    Folder::all(library).iter().any(Folder::has_unstored_work)
+        || !library.watches.gathering.borrow().is_empty()
         || library.landing.waiting(|_| true) > 0
         || library.backlog.document(None).files > 0
 }

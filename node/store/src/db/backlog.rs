@@ -1,5 +1,7 @@
 //! The rows of the backlog.
 
+use std::path::Path;
+
 use redb::TableDefinition;
 use safelight_common::Notice;
 use serde::{Deserialize, Serialize};
@@ -12,7 +14,10 @@ const BACKLOG: TableDefinition<(&str, &str), &str> = TableDefinition::new("backl
 /// A way by which files come in. Paths are as people are shown them.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Inlet {
-    Watched(String),
+    /// A watched or working folder. Its gaps stay with it when it becomes the other kind.
+    #[serde(rename = "Watched")]
+    Folder(String),
+    /// The working folder, as earlier versions wrote it. Only read.
     Working,
     /// One folder of an archive; or a named file, or folder without photos.
     Import(String),
@@ -26,6 +31,12 @@ pub enum Inlet {
     Drive(String),
     /// Ended links and sign-ins that the journal lacks.
     Withdrawals,
+}
+
+impl Inlet {
+    pub fn of_folder(path: &Path) -> Self {
+        Self::Folder(path.display().to_string())
+    }
 }
 
 /// A file or folder that should be in the library, and is not.

@@ -95,7 +95,7 @@ impl Watcher {
 
         // What was a gap before stays one until it is in.
         let (mut before, held) =
-            (library.backlog.gaps(&self.subject.inlet()), self.folder.shared.held.lock().clone());
+            (library.backlog.gaps(&self.folder.inlet()), self.folder.shared.held.lock().clone());
         let own = self.folder.path.display().to_string();
         let was_late = [&shown(b""), &own]
             .into_iter()
@@ -161,13 +161,13 @@ impl Watcher {
         course.notes.extend(remarks);
         gaps.extend(displaced.map(|top| (top.display().to_string(), file_gap(DISPLACED, None))));
         library.watches.note(self.subject.clone(), course);
-        library.backlog.report(vec![(self.subject.inlet(), gaps)]).await;
+        library.backlog.report(vec![(self.folder.inlet(), gaps)]).await;
     }
 
     /// Files become overdue also while a slow or hanging drive is read. Never returns.
     pub async fn report_delay<T>(&self, drive: &Drive) -> T {
         tokio::time::sleep(timing().file_overdue - timing().file_settled).await;
-        let (library, inlet) = (&self.folder.library, self.subject.inlet());
+        let (library, inlet) = (&self.folder.library, self.folder.inlet());
         let (mut course, mut gaps) = (library.watches.course(&self.subject), library.backlog.gaps(&inlet));
         let files = std::mem::take(&mut course.tally.waiting);
         if files > 0 {
@@ -185,7 +185,7 @@ impl Watcher {
             return self.report_stuck(why).await;
         };
         let (library, inlet, path) =
-            (&self.folder.library, self.subject.inlet(), self.folder.path.display().to_string());
+            (&self.folder.library, self.folder.inlet(), self.folder.path.display().to_string());
         let (last, mut gaps) = (library.watches.course(&self.subject), library.backlog.gaps(&inlet));
         gaps.retain(|_, gap| gap.reason.code() != STUCK);
         let queued = gaps.extract_if(.., |_, gap| gap.reason.code() == QUEUED);
@@ -211,7 +211,7 @@ impl Watcher {
 
     /// What was missing before still is.
     pub async fn report_stuck(&self, why: Notice) {
-        let (library, inlet) = (&self.folder.library, self.subject.inlet());
+        let (library, inlet) = (&self.folder.library, self.folder.inlet());
         let (mut gaps, reason) = (
             library.backlog.gaps(&inlet),
             notice!("nothing new in this folder is backed up: {}", why).coded(STUCK),
@@ -235,8 +235,7 @@ impl Folder {
         {
             return Ok(());
         }
-        let subject = self.target();
-        let mut gaps = self.library.backlog.gaps(&subject.inlet());
+        let mut gaps = self.library.backlog.gaps(&self.inlet());
         let watched = WatchSettings::of(self.store()).folders;
         let own = watched.iter().find(|one| one.path.as_path() == self.path && !one.shoot_per_folder);
         ask_for_drive(
@@ -246,7 +245,7 @@ impl Folder {
             1,
             own.map(|one| &*one.shoot),
         );
-        self.library.backlog.report(vec![(subject.inlet(), gaps)]).await;
+        self.library.backlog.report(vec![(self.inlet(), gaps)]).await;
         Ok(())
     }
 }

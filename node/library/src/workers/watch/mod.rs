@@ -31,7 +31,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::checkout::folder::Folder;
 use crate::context::Library;
 use crate::folders::alarm::Alarm;
-use crate::watches::{self, CardWatch, WatchSettings, WatchTarget, WatchedFolder};
+use crate::watches::{self, CardWatch, WatchSettings, WatchState, WatchTarget, WatchedFolder};
 
 const FOLDER: Job = Job { name: "folder", activity: "watching a folder" };
 
@@ -131,24 +131,28 @@ impl Worker for Supervisor {
     }
 }
 
-/// Whether some folder has not been scanned yet, or has changes that wait to be stored.
-pub(super) fn is_busy(library: &Library) -> bool {
-    let wanted = Watch::all(&library.engine.store);
-    let is_gathering = !library.watches.gathering.borrow().is_empty();
-    let states = library.watches.courses.lock();
-    let waits = |watch: &Watch| states.get(&watch.subject()).is_none_or(|state| state.tally.waiting > 0);
-    is_gathering || wanted.iter().filter(|watch| watch.folder().is_some()).any(waits)
+impl Folder {
+    /// Whether it may have the only copy of some work: it has not been scanned yet, or has files that wait, have failed or were
+    /// set aside. Never blocks.
+    pub fn has_unstored_work(&self) -> bool {
+        let Library { watches, backlog, .. } = &*self.library;
+        let is_behind = |state: &WatchState| {
+            state.tally.waiting > 0 || state.notes.iter().any(|note| note.code() == remarks::WAS_SET_ASIDE)
+        };
+        let target = self.target();
+        let is_behind = watches.courses.lock().get(&target).is_none_or(is_behind);
+        is_behind || watches.gathering.borrow().contains(&self.path) || backlog.is_open(&self.inlet())
+    }
 }
 
 /// Drops the backlog, gathered edits and alarms of the folders that are not watched.
 async fn forget_others(library: &Arc<Library>, wanted: &[Watch]) -> Result<(), Failure> {
-    let folders = wanted.iter().filter(|watch| watch.folder().is_some());
-    let inlets: Vec<Inlet> = folders.map(|watch| watch.subject().inlet()).collect();
-    library
-        .backlog
-        .close(|inlet| matches!(inlet, Inlet::Watched(_) | Inlet::Working) && !inlets.contains(inlet))
-        .await;
     let paths: Vec<String> = wanted.iter().filter_map(Watch::folder).collect();
+    let is_given_up = |inlet: &Inlet| match inlet {
+        Inlet::Folder(path) => !paths.contains(path),
+        other => *other == Inlet::Working,
+    };
+    library.backlog.close(is_given_up).await;
     gathered::keep_only(library, paths.clone()).await;
     Alarm::change(&library.engine, move |all| all.retain(|alarm| paths.contains(&alarm.folder))).await
 }

@@ -16,6 +16,8 @@ use crate::checkout::folder::Folder;
 use crate::listing::as_of::AsOf;
 use crate::watches::WatchSettings;
 
+/// The code of the note about files that a checkout has set aside.
+pub const WAS_SET_ASIDE: &str = "set-aside";
 /// People are reminded of a drive that has been unplugged for 30 days.
 const REMINDER_MS: u64 = 30 * 24 * 3600 * 1000;
 /// Most symbolic links whose targets are checked.
@@ -106,12 +108,12 @@ fn leading_out(links: &[PathBuf], protected: &[PathBuf]) -> Option<Notice> {
 /// Blocks.
 fn set_aside(top: &Path) -> Option<Notice> {
     let aside = Some(top.join(SET_ASIDE)).filter(|aside| aside.exists())?;
-    Some(notice!(
-        "set-aside",
+    let note = notice!(
         "going back has put files into {}, which is not backed up and may hold the only copy of your \
-         latest work. Take out what you need before you delete that folder",
+         latest work. Take out what you need, then delete that folder",
         aside
-    ))
+    );
+    Some(note.coded(WAS_SET_ASIDE))
 }
 
 /// For a folder whose drive is unplugged.
