@@ -4,6 +4,7 @@ use std::sync::mpsc;
 use std::time::{Duration, SystemTime};
 
 use crate::notify::{until_told, webhook};
+use crate::reused::recorded;
 use crate::support::folders::{text, until_files};
 use crate::support::http::Http;
 use crate::support::photos::{handful, write};
@@ -93,6 +94,29 @@ fn an_absent_laptop_counts_as_last_heard_until_it_is_replaced_or_lost() {
     assert!(lost.err.contains("not backed up, which Safelight no longer counts"), "{lost:#?}");
     lost.done();
     until_over(&cluster);
+}
+
+#[test]
+fn a_laptop_on_a_trip_is_not_replaced_by_the_recovery_of_another_studio() {
+    let mut cluster = laptop_with_a_gap();
+    // Now the studio has a history, too.
+    let work = cluster.place("work");
+    write(&work, "Smith/1.jpg", b"a photo");
+    cluster.ask("studio", &words!["config", "working.folder", work]).done();
+    recorded(&cluster, &work);
+    cluster.until_safe("studio", "Smith");
+    cluster.stop("laptop");
+    cluster.burn("studio");
+    fs::remove_dir_all(cluster.place("Tether")).expect("ours");
+    let recover =
+        [cluster.recover_words("new", &cluster.address("friend")), cluster.volume_words("new", &["ssd"])];
+    let said = cluster.ask("new", &recover.concat());
+    assert!(said.err.contains("several studios could be meant"), "{said:#?}");
+    cluster.start("new");
+    cluster.until_online("new", 2);
+    // It has told of its predecessors by then.
+    std::thread::sleep(Duration::from_secs(3));
+    assert_eq!(cluster.status("new")[KEY][0]["files"], 1);
 }
 
 #[test]

@@ -93,6 +93,8 @@ fn what_is_damaged_counts_no_longer_though_the_drive_takes_no_writes() {
     fs::write(volume.join("safelight/bad"), b"").expect("a file");
     disk::shards(&volume).iter().for_each(|shard| disk::flip(shard));
     let verified = cluster.ask("studio", &words!["verify", "--timeout", "1s"]).exit(3);
-    assert!(verified["bad"].as_array().is_some_and(|bad| !bad.is_empty()), "{verified}");
+    // A regular check of the drive may meet that file first, and close the drive.
+    let was_closed = cluster.said("studio").contains("a volume is unavailable");
+    assert!(verified["bad"][0].is_object() || was_closed, "{verified}");
     assert_ne!(cluster.status("studio")["verdict"], "safe");
 }

@@ -9,6 +9,7 @@ use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_engine::workers::housekeeping::{StudioReport, publish_studio_report, studio_report};
 use safelight_library::Library;
 use safelight_library::backlog::BacklogDoc;
+use safelight_library::journal::lineage;
 use safelight_proto::id::NodeId;
 use safelight_proto::limit;
 use safelight_proto::record::BacklogCounts;
@@ -77,10 +78,10 @@ fn predecessors(engine: &Engine, said: &StudioReport) -> Vec<(NodeId, u64)> {
             .find(|(known, _)| *known == id)
             .unwrap_or_else(|| (id, wall_millis()))
     };
-    former_studios(engine)
-        .iter()
-        .filter_map(|id| id.parse().ok())
-        .map(dated)
-        .take(limit::PREDECESSORS)
-        .collect()
+    let mut former = former_studios(engine);
+    // Of several that were silent at the recovery, one may only be on a trip.
+    if former.len() > 1 && lineage(&engine.store, engine.me).len() == 1 {
+        former.clear();
+    }
+    former.iter().filter_map(|id| id.parse().ok()).map(dated).take(limit::PREDECESSORS).collect()
 }

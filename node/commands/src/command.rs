@@ -121,7 +121,7 @@ commands! {
     BucketAdd(bucket::add::BucketAdd),
     BucketSet(bucket::BucketSet),
     BucketCheck(bucket::BucketCheck),
-    BucketList(bucket::BucketList),
+    BucketList(volumes::BucketList),
     Retire(retire::Retire),
     Remove(remove::Remove),
     Moved(moved::Moved),

@@ -1,4 +1,4 @@
-//! `volumes`: the drives of the library, and which one people mean.
+//! `volumes`: the drives and buckets of the library, and which one people mean.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
+use crate::bucket::BucketsDoc;
 use crate::overview::volumes::VolumeDoc;
 use crate::status;
 
@@ -35,6 +36,19 @@ impl Action for Volumes {
 pub struct VolumesDoc {
     /// The volumes.
     pub volumes: Vec<VolumeDoc>,
+}
+
+/// Lists the library's buckets with what they hold and cost.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct BucketList {}
+
+impl Action for BucketList {
+    type Document = BucketsDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<BucketsDoc>, Failure> {
+        Ok(Outcome::done(BucketsDoc { buckets: status::equipment(app).await?.buckets }))
+    }
 }
 
 /// The volume that a person means: by the folder that it is in on this machine, or by the first digits of its id.

@@ -17,7 +17,7 @@ use safelight_library::Library;
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::checkout::error::WorkingError;
 use safelight_library::tally::FileTally;
-use safelight_library::watches::{CardWatch, MAX_WATCHED, WatchSettings, WatchState, WatchedFolder};
+use safelight_library::watches::{CardWatch, MAX_WATCHED, WatchSettings, WatchedFolder};
 use safelight_store::db::backlog::Inlet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -255,7 +255,7 @@ async fn change(
 
 fn list(library: &Arc<Library>) -> WatchDoc {
     let document = |folder: WatchedFolder| {
-        let course = WatchState::of_folder(&Folder::at(library, folder.path.as_path()));
+        let course = Folder::at(library, folder.path.as_path()).watch_state();
         WatchedDoc {
             now_at: library.watches.now_at(folder.path.as_path()).display().to_string(),
             folder,

@@ -107,7 +107,7 @@ steps! {
     NamingHelp => "naming --help",
     WorkingFolder => "config working.folder FOLDER",
     RestoreWorking => "working restore",
-    FetchFolders => "working restore [--folder FOLDER]",
+    FetchFolders => "working restore",
     RestoreShoot => "working restore SHOOT",
     ForgetWorking => "working forget",
     History => "history",

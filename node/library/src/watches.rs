@@ -19,9 +19,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
 
-use crate::checkout::folder::Folder;
 use crate::naming::template::Template;
-use crate::tally::{Fate, FileTally};
+use crate::tally::FileTally;
 
 /// Most folders that one node watches.
 pub const MAX_WATCHED: usize = 64;
@@ -143,25 +142,6 @@ pub struct WatchState {
     pub tally: FileTally,
     /// What people are told of: a catalog that is open, files that were set aside, a moment that was not written down.
     pub notes: Vec<Notice>,
-}
-
-impl WatchState {
-    /// How a watched folder or the working folder fares, with its files in the backlog.
-    pub fn of_folder(folder: &Folder) -> Self {
-        let mut course = folder.library.watches.course(&folder.target());
-        for (path, gap) in folder.library.backlog.gaps(&folder.inlet()) {
-            let fate = if gap.is_left_out {
-                Fate::LeftOut("by your choice")
-            } else if gap.is_under_way {
-                Fate::Waiting
-            } else {
-                course.problem.get_or_insert_with(|| notice!("{}: {}", path, gap.reason));
-                Fate::Failed
-            };
-            course.tally.count(fate, gap.files);
-        }
-        course
-    }
 }
 
 /// What is known of all that is watched while the node runs.

@@ -6,10 +6,9 @@ use clap::builder::BoolishValueParser;
 use clap::{Args, Subcommand, ValueHint};
 use safelight_bucket::access::{Access, Keys};
 use safelight_commands::bucket::add::BucketAdd;
-use safelight_commands::bucket::{
-    BucketCheck, BucketCheckDoc, BucketList, BucketSet, BucketsDoc, LOCK_DAYS, NewTerms,
-};
+use safelight_commands::bucket::{BucketCheck, BucketCheckDoc, BucketSet, BucketsDoc, LOCK_DAYS, NewTerms};
 use safelight_commands::overview::buckets::BucketDoc;
+use safelight_commands::volumes::BucketList;
 use safelight_common::units::{bytes, counted, plain};
 use safelight_common::{Failure, PhraseText};
 use safelight_core::shown::last_word;

@@ -62,6 +62,27 @@ fn a_drive_is_not_retired_while_it_stands_in_for_originals() {
     cluster.until("studio", "it may go", is_retired);
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn originals_on_a_drive_that_was_given_up_count_no_longer() {
+    let cluster = laptop();
+    let big = cluster.place("media/Big");
+    let Some(drive) = Plugged::at(&big, &cluster.place("image"), "ext4") else { return };
+    let backup = big.join("Safelight");
+    protect(&cluster, &big.join("Jobs"));
+    cluster
+        .ask("studio", &words!["volume", "add", format!("{},media=usb,capacity=1MB", backup.display())])
+        .done();
+    cluster.ask("studio", &words!["volume", "eject", backup]).done();
+    drop(drive);
+    cluster.until("studio", "it is taken for unplugged", |status| {
+        cluster.ask("studio", &words!["watch", "list"]).json()["folders"][0]["last_seen"].is_string()
+            && status["verdict"] == "safe"
+    });
+    assert_ne!(cluster.ask("studio", &words!["volume", "lost", backup]).json()["verdict"], "safe");
+    until_advised(&cluster, "put its files back");
+}
+
 #[test]
 fn a_laptop_that_reaches_nobody_still_judges_its_originals() {
     let mut cluster = laptop();

@@ -1,11 +1,15 @@
 //! Damage does not become the latest, and what was called safe lies at its path after a fire.
 
+use std::path::Path;
+
 use super::{studio, take_card};
 use crate::reused::{contents, recorded, work_in};
 use crate::support::disk::copy_all;
 use crate::support::folders::until_files;
-use crate::support::moments::{fire, fire_destroying, studio_and_friend, until_friend_has_all};
-use crate::support::photos::write;
+use crate::support::moments::{
+    fire, fire_destroying, state, studio_and_friend, until_friend_has_all, until_moment,
+};
+use crate::support::photos::{one, write};
 use crate::support::{assert_same, fs, tree, warns};
 use crate::words;
 
@@ -89,6 +93,7 @@ fn late_work_comes(is_restored: bool) {
     cluster.join("cloud", &["cloud"]);
     cluster.ask("studio", &words!["rule", "set", "3-1-1"]).done();
     write(&work, "Smith/notes.txt", b"of Monday");
+    (1..=3).for_each(|at| drop(one(&work, &format!("Smith/{at}.CR3"), at, 20_000)));
     recorded(&cluster, &work);
     until_friend_has_all(&cluster);
     cluster.stop("friend");
@@ -96,9 +101,10 @@ fn late_work_comes(is_restored: bool) {
     cluster.ask("studio", &words!["lost", "friend"]).json();
     write(&work, "Smith/notes.txt", b"of Monday and Tuesday");
     write(&work, "Jones/1.jpg", b"a later job");
+    (1..=3).for_each(|at| write(&work, &format!("Smith/{at}.xmp"), format!("of photo {at}").as_bytes()));
     recorded(&cluster, &work);
     cluster.until("studio", "the cloud has it", |status| status["verdict"] == "safe");
-    let went = tree(&work);
+    let mut went = tree(&work);
     cluster.stop("cloud");
     cluster.burn("studio");
     fs::remove_dir_all(&work).expect("burnt");
@@ -110,13 +116,32 @@ fn late_work_comes(is_restored: bool) {
     cluster.start("new");
     let again = cluster.place("again");
     work_in(&cluster, "new", &again);
-    cluster.until("new", "she is asked", |status| warns(status, "1 file is missing"));
+    cluster.until("new", "she is asked", |status| warns(status, "4 files are missing"));
     if is_restored {
         cluster.ask("new", &words!["working", "restore"]).done();
+        // She culls the first photo, and numbers the others anew.
+        let at = |name: &str| Path::new("Smith").join(name);
+        fs::remove_file(again.join(at("1.CR3"))).expect("culled");
+        until_moment(&cluster, "new", &again, &state(&again));
+        for (from, to) in [("2.CR3", "1.CR3"), ("3.CR3", "2.CR3")] {
+            fs::rename(again.join(at(from)), again.join(at(to))).expect("renamed");
+        }
+        for (from, to) in [
+            ("2.CR3", "1.CR3"),
+            ("3.CR3", "2.CR3"),
+            ("1.xmp", "1 (other 2).xmp"),
+            ("2.xmp", "1.xmp"),
+            ("3.xmp", "2.xmp"),
+        ] {
+            let file = went.remove(&at(from)).expect("it was there");
+            went.insert(at(to), file);
+        }
+        until_moment(&cluster, "new", &again, &state(&again));
     }
     cluster.start("cloud");
     cluster.introduce("cloud", "new");
-    cluster.until("new", "she is asked again", |status| warns(status, "2 files are missing"));
+    let question = if is_restored { "5 files are missing" } else { "8 files are missing" };
+    cluster.until("new", "she is asked again", |status| warns(status, question));
     // A moment can arrive before the lists of its files.
     cluster
         .until("new", "all is back", |_| cluster.ask("new", &words!["working", "restore"]).code == Some(0));

@@ -24,7 +24,6 @@ use self::error::TendingError;
 use crate::action::Action;
 use crate::app::App;
 use crate::overview::buckets::{self, BucketDoc};
-use crate::status::equipment;
 
 /// The lock that is proposed. It is renewed when 60 days remain.
 pub const LOCK_DAYS: u64 = 90;
@@ -68,19 +67,6 @@ impl NewTerms {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct BucketsDoc {
     pub buckets: Vec<BucketDoc>,
-}
-
-/// Lists the library's buckets with what they hold and cost.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct BucketList {}
-
-impl Action for BucketList {
-    type Document = BucketsDoc;
-    const MEMBERS_ONLY: bool = false;
-
-    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<BucketsDoc>, Failure> {
-        Ok(Outcome::done(BucketsDoc { buckets: equipment(app).await?.buckets }))
-    }
 }
 
 /// Changes the keys or terms of a bucket that this computer looks after.

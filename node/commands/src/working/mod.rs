@@ -178,7 +178,7 @@ impl Action for Working {
         let changes = changes.or(Some(made)
             .filter(|made| made.moment.is_some() || !made.set_aside.is_empty() || !made.replaced.is_empty()));
         let Totals { files, bytes, missing } = folder.with(count).await?;
-        let WatchState { problem, tally, unplugged_since_ms, .. } = WatchState::of_folder(&folder);
+        let WatchState { problem, tally, unplugged_since_ms, .. } = folder.watch_state();
         library.watches.note_missing(folder.target(), missing);
         // What was found before going back is out of date.
         let (problem, tally) = if changes.is_none() { (problem, tally) } else { Default::default() };

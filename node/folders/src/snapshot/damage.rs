@@ -153,10 +153,11 @@ pub fn rotten(file: &FileItem, now_ms: u64) -> FileItem {
     FileItem { doubt: Some(Doubt { kind: Suspicion::Damaged, since_ms: now_ms }), ..missing(file, None) }
 }
 
-/// Whether `now` is the file that was found [`rotten`].
-pub fn has_rotted(record: &FileItem, now: &FileItem) -> bool {
+/// Whether `now` is the file that was found [`rotten`], or an awaited photo that differs only behind its head, as on a drive that
+/// comes from another computer.
+pub fn has_rotted(path: &[u8], record: &FileItem, now: &FileItem) -> bool {
     record.presence == Presence::Missing
-        && is_suspected(record, Suspicion::Damaged)
+        && (is_suspected(record, Suspicion::Damaged) || is_frame(path) && record.head == now.head)
         && (record.bytes, record.modified_ns) == (now.bytes, now.modified_ns)
         && record.hash != now.hash
 }
@@ -181,7 +182,7 @@ pub fn moved_rot<'a>(
         let is_it = |(old, file): &mut (&[u8], &FileItem)| {
             let has_name = last_name(old) == last_name(path);
             let is_untouched = file.changed_ns.is_some() && file.changed_ns == now.changed_ns;
-            let is_known = has_rotted(file, now);
+            let is_known = has_rotted(old, file, now);
             (is_known || file.presence == Presence::There && file.hash != now.hash)
                 && (file.head == now.head || has_name && (is_known || is_untouched))
         };

@@ -58,6 +58,17 @@ fn the_first_of_many_damaged_files_is_held_with_the_others() {
 }
 
 #[test]
+fn an_awaited_photo_that_differs_only_behind_its_head_has_rotted() {
+    let (awaited, rotted) = (missing(&photo(1), None), FileItem { hash: photo(2).hash, ..photo(1) });
+    assert!(has_rotted(b"1.CR3", &awaited, &rotted));
+    assert!(
+        !has_rotted(b"1.CR3", &awaited, &FileItem { modified_ns: 1, ..photo(2) }),
+        "an edit of its metadata"
+    );
+    assert!(!has_rotted(b"Main.lrcat", &awaited, &rotted), "only photos are compared");
+}
+
+#[test]
 fn a_sorted_photo_with_its_length_date_and_head_but_other_bytes_has_rotted() {
     let sorted = |file: FileItem| {
         let (mut scan, mut settling, none) = (Scan::default(), Settling::default(), &BTreeSet::new());

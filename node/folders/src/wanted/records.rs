@@ -1,7 +1,8 @@
 //! Changes of the recorded tree that write nothing on the drive.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use safelight_core::files::split;
 use safelight_proto::journal::{FileItem, Item, Presence};
 
 use super::occupant;
@@ -10,7 +11,8 @@ use crate::lineage::{Author, id, includes};
 use crate::names::beside;
 use crate::scan::Scan;
 use crate::tree::{
-    Edits, Path, Tree, bare, file_at, files, looks_damaged, missing, package, path_of, sound, tombstone,
+    Edits, Path, Tree, bare, file_at, files, is_frame, is_tombstone, looks_damaged, missing, package,
+    path_of, sound, tombstone,
 };
 use crate::view::new_work;
 
@@ -74,20 +76,24 @@ pub fn on_another_drive(scan: &Scan) -> Edits {
     edits
 }
 
+type ById<'a> = BTreeMap<u64, Vec<(&'a Path, &'a FileItem)>>;
+
 /// Adds what another tree of the same folder has, as missing: that of a lost computer, or a branch that this one did not know.
 /// `theirs` is a [`crate::view::latest`].
 pub fn inherit(own: &Tree, theirs: &Tree) -> Edits {
-    let mut by_id: BTreeMap<u64, Vec<(&Path, &FileItem)>> = BTreeMap::new();
+    let mut by_id = ById::new();
     for (path, file) in files(own) {
         by_id.entry(id(file)).or_default().push((path, file));
     }
-    let mut edits = Edits::new();
+    let (mut edits, stems) = (Edits::new(), moved_stems(own, &by_id, theirs));
     for (path, item) in theirs {
         let Some(file) = item.file().filter(|file| file.presence != Presence::Removed) else {
             let item = if item.file().is_some() { item.clone() } else { Item::Awaited(item.clone().into()) };
             edits.extend((!own.contains_key(path)).then(|| (path.clone(), Some(item))));
             continue;
         };
+        let (stem, ending) = split(path);
+        let path = &stems.get(stem).map_or(path.clone(), |here| [here, ending].concat());
         let (kin, here) =
             (by_id.get(&id(file)).map_or(&[][..], Vec::as_slice), own.get(path).and_then(Item::file));
         if kin.iter().any(|(_, mine)| includes(mine, file)) || here.is_some_and(|here| here.hash == file.hash)
@@ -133,4 +139,30 @@ pub fn inherit(own: &Tree, theirs: &Tree) -> Edits {
         edits.insert(to, Some(Item::File(record)));
     }
     edits
+}
+
+/// The stems here of those of their photos that have other names here, so that no sidecar comes to lie beside a wrong photo. A photo
+/// that was culled here gets a stem of its own, if another has taken its place.
+fn moved_stems<'a>(own: &Tree, by_id: &ById<'_>, theirs: &'a Tree) -> BTreeMap<&'a [u8], Path> {
+    let is_photo = |path: &Path| !is_tombstone(path) && is_frame(path) && package(path).is_none();
+    let taken = BTreeSet::from_iter(own.keys().filter(|path| is_photo(path)).map(|path| split(path).0));
+    let mut kin: BTreeMap<&[u8], Vec<&Path>> = BTreeMap::new();
+    for (path, photo) in files(theirs).filter(|(path, _)| is_photo(path)) {
+        for (here, _) in by_id.get(&id(photo)).into_iter().flatten() {
+            kin.entry(split(path).0).or_default().push(here);
+        }
+    }
+    let moved = |(stem, paths): (&'a [u8], Vec<&Path>)| {
+        let kept = Vec::from_iter(paths.iter().filter(|path| is_photo(path)).map(|path| split(path).0));
+        let here = match kept.first() {
+            Some(_) if kept.contains(&stem) => return None,
+            Some(here) => here.to_vec(),
+            None => {
+                let free = beside(&[stem, b".x"].concat(), |path| !taken.contains(split(path).0));
+                split(&free).0.to_vec()
+            }
+        };
+        Some((stem, here))
+    };
+    kin.into_iter().filter_map(moved).collect()
 }

@@ -10,6 +10,7 @@ use safelight_core::node::{Node, TRUST_PERIOD_MS};
 use safelight_core::place::{RollView, Topology};
 use safelight_engine::names::{Names, normal_name};
 use safelight_proto::id::ShootId;
+use safelight_proto::record::Key;
 use safelight_proto::vocabulary::Rule;
 
 use super::log::CheckLog;
@@ -45,6 +46,7 @@ impl Originals {
         if !library.engine.core.ask(|node| node.manifest().rule(None).originals).await? {
             return Ok(all);
         }
+        let given_up = library.engine.core.ask(given_up_drives).await?;
         for (at, folder) in Folder::all(library).into_iter().enumerate() {
             let (device, log, census) = folder
                 .with(|folder| {
@@ -62,10 +64,14 @@ impl Originals {
                     log.unread.get(shoot).map(|path| text(path)),
                 ));
             }
+            let was_given_up =
+                |seen_ms| given_up.iter().any(|(drive, at_ms)| *drive == device && seen_ms <= *at_ms);
+            let unplugged_ms = library.watches.course(&folder.target()).unplugged_since_ms;
+            let is_gone = folder.is_gone() || unplugged_ms.is_some_and(was_given_up);
             all.folders.push(Holder {
                 path: folder.now_at(),
                 device,
-                is_gone: folder.is_gone(),
+                is_gone,
                 is_overdue: log.age_ms() > TRUST_PERIOD_MS,
             });
         }
@@ -80,6 +86,16 @@ impl Originals {
         };
         Judge { originals: self, node, apart: self.folders.iter().map(apart).collect() }
     }
+}
+
+/// The drives under the volumes of this computer that were given up, each with the time of that.
+fn given_up_drives(node: &Node) -> Vec<(String, u64)> {
+    let own = node.manifest().each_volume().filter(|(host, _)| *host == node.id());
+    own.filter(|(_, info)| node.is_given_up(&info.volume))
+        .filter_map(|(host, info)| {
+            Some((info.device.clone(), node.manifest().get(&Key::Volume(info.volume, host))?.hlc.millis()))
+        })
+        .collect()
 }
 
 pub struct Judge<'a> {

@@ -20,7 +20,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::{Failure, Signal};
+use safelight_common::{Failure, Signal, notice};
 use safelight_engine::settings::list::WORKING_FOLDER;
 use safelight_engine::settings::{keep_local, working_folder};
 use safelight_engine::tasks::{Job, Next, Worker};
@@ -31,6 +31,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::checkout::folder::Folder;
 use crate::context::Library;
 use crate::folders::alarm::Alarm;
+use crate::tally::Fate;
 use crate::watches::{self, CardWatch, WatchSettings, WatchState, WatchTarget, WatchedFolder};
 
 const FOLDER: Job = Job { name: "folder", activity: "watching a folder" };
@@ -132,6 +133,23 @@ impl Worker for Supervisor {
 }
 
 impl Folder {
+    /// How it fares, with its files in the backlog.
+    pub fn watch_state(&self) -> WatchState {
+        let mut course = self.library.watches.course(&self.target());
+        for (path, gap) in self.library.backlog.gaps(&self.inlet()) {
+            let fate = if gap.is_left_out {
+                Fate::LeftOut("by your choice")
+            } else if gap.is_under_way {
+                Fate::Waiting
+            } else {
+                course.problem.get_or_insert_with(|| notice!("{}: {}", path, gap.reason));
+                Fate::Failed
+            };
+            course.tally.count(fate, gap.files);
+        }
+        course
+    }
+
     /// Whether it may have the only copy of some work: it has not been scanned yet, or has files that wait, have failed or were
     /// set aside. Never blocks.
     pub fn has_unstored_work(&self) -> bool {

@@ -5,10 +5,9 @@ use axum::extract::Path;
 use axum::routing::get;
 use maud::{Markup, html};
 use safelight_commands::bucket::add::BucketAdd;
-use safelight_commands::bucket::{
-    BucketCheck, BucketCheckDoc, BucketList, BucketSet, BucketsDoc, LOCK_DAYS, NewTerms,
-};
+use safelight_commands::bucket::{BucketCheck, BucketCheckDoc, BucketSet, BucketsDoc, LOCK_DAYS, NewTerms};
 use safelight_commands::overview::buckets::BucketDoc;
+use safelight_commands::volumes::BucketList;
 use safelight_common::units::{bytes, counted};
 use safelight_engine::settings::parse_percent;
 
