@@ -210,8 +210,9 @@ fn a_vault_that_only_a_stolen_laptop_knew_is_named_and_its_photos_come_back() {
     cluster.start("again");
     cluster.until("studio", "it knows the drive", |status| status["volumes"][1].is_object());
     cluster.ask("studio", &words!["retire", "again"]).done();
-    let status = cluster
-        .until("studio", "it warns", |status| status["warnings"].to_string().contains("is not retired"));
+    let status = cluster.until("studio", "it warns", |status| {
+        status["warnings"].to_string().contains("is still needed: it has older work")
+    });
     assert!(!status["nodes"].to_string().contains("retired"), "{status:#}");
 }
 

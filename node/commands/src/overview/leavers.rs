@@ -65,14 +65,14 @@ pub fn keep_for_folders(
         warnings.push(match beside.get(&volume.id) {
             Some(folder) => notice!(
                 "kept-for-folder",
-                "{} is not retired yet: it also holds {}, where some work is not backed up. Do not erase it. Close your \
+                "{} is still needed: it also holds {}, where some work is not backed up. Do not erase it. Close your \
                  editor, and see to the other warnings about that folder",
                 public(&volume.name),
                 folder
             ),
             None if stand_ins.contains(&volume.id) => notice!(
                 "kept-for-originals",
-                "{} is not retired yet: some originals are missing, or share a drive with their backup, so it has a copy \
+                "{} is still needed: some originals are missing, or share a drive with their backup, so it has a copy \
                  that your rule needs. Do not erase it. Put those originals back, or add another drive: {}",
                 public(&volume.name),
                 Step::AddVolume
@@ -122,8 +122,8 @@ fn kept_for_rule(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
     volumes.filter(|volume| node.can_read() && node.answers(volume) && node.lacks_a_successor(volume)).map(|volume| {
         notice!(
             "kept-for-rule",
-            "{} cannot be retired yet: your other drives are not enough for your rule. Do not erase it. Add a drive or a \
-             place like it. To see what is missing: {}",
+            "{} is still needed: your other drives are not enough for your rule. Do not erase it. Add a drive or a \
+             place like it. Start here: {}",
             public(&drive_name(node, local, &volume)),
             Step::PlanRetire { drive: volume.short() }
         )
@@ -160,7 +160,7 @@ fn kept_for_strays(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
     kept.map(|(_, info)| {
         notice!(
             "kept-for-unknown-work",
-            "{} is not retired: it has older work that your library has not heard of, and may be its only copy. Do not \
+            "{} is still needed: it has older work that your library has not heard of, and may be its only copy. Do not \
              erase it. Add it on a studio, which can tell whether you still need that: {}",
             public(&drive_name(node, local, &info.volume)),
             Step::AddVolume
@@ -173,7 +173,7 @@ fn kept_for_trash(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
     volumes.filter(|volume| node.is_kept_for_trash(volume) && !node.drive_has_left(volume)).map(|volume| {
         notice!(
             "kept-for-trash",
-            "{} is waiting only for the trash to be erased. Keep it until it is retired: you, or another \
+            "{} is waiting only for the trash to be erased. Keep it until then: you, or another \
              of your computers, may still take photos back from it. To see how long: {}",
             public(&drive_name(node, local, &volume)),
             Step::Trash
@@ -186,7 +186,7 @@ fn kept_for_absent(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
     volumes.filter(|volume| node.answers(volume) && node.is_kept_for_absent(volume)).map(|volume| {
         notice!(
             "kept-for-absent",
-            "{} is not retired yet: it stands in for a drive that does not answer. Do not erase it. Turn on \
+            "{} is still needed: it stands in for a drive that does not answer. Do not erase it. Turn on \
              your other computers, and plug in their drives",
             public(&drive_name(node, local, &volume))
         )
