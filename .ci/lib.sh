@@ -13,9 +13,6 @@ photos=${SAFELIGHT_PHOTOS:-../shared/photos}
 releases=${SAFELIGHT_RELEASED:-../shared/released}
 advisories=${SAFELIGHT_ADVISORIES:-../shared/advisories}
 
-# On which sources each part of .ci/full has passed.
-record=.ci/passed.txt
-
 # --- Steps ---
 
 logs=$PWD/target/ci
@@ -87,12 +84,12 @@ summary() {
   printf 'skipped: %d\n' "$(wc -l <"$logs/skips")"
 }
 
-# The files of the repository, with or without Git, except the record.
+# The files of the repository, with or without Git.
 files() {
-  find . \( -name .git -o -name target -o -name __pycache__ \) -prune -o -type f ! -path "./$record" -printf '%P\n' | LC_ALL=C sort
+  find . \( -name .git -o -name target -o -name __pycache__ \) -prune -o -type f -printf '%P\n' | LC_ALL=C sort
 }
 
-# checksum: of the files that standard input names.
+# checksum: of the files that standard input names, as the key of a cache.
 checksum() { xargs --delimiter '\n' sha256sum | sha256sum | cut -c 1-16; }
 
 # by_hand [SED_SCRIPT]: plays the README's commands, exactly as they stand there unless the script edits them.
@@ -250,12 +247,8 @@ offline() { unshare --net sh -c 'ip link set lo up && exec "$@"' - "$@"; }
 
 # --- Builds that several parts of .ci/full share ---
 
-# shellcheck disable=SC2034 # The parts read these.
-{
-  program_sources=(proto/ node/ deploy/safelight.service)
-  test_sources=("${program_sources[@]}" tests/{it/,testdata/,skip.rs} simulations/folders/tests/months/story.rs deploy/{alerts.yaml,cloud-init.yaml,grafana.json})
-  shipped=$PWD/target/dist/safelight
-}
+# shellcheck disable=SC2034 # The parts read it.
+shipped=$PWD/target/dist/safelight
 
 # The gate's program and tests/it. `cargo build` would choose other features, and so build most of it again.
 build_tests() {

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="the tests of the platform crate under qemu"
-inputs=(proto/ node/platform/ tests/skip.rs deploy/toolchains)
 
 run() {
   local tests=(cargo test --locked --package safelight-platform --target aarch64-unknown-linux-gnu)

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="Chromium, WebKit, proxies, certificates, WebDAV and ZIP"
-inputs=("${test_sources[@]}" tests/web/ node/docs/remote.md)
 
 tools() {
   test_tools

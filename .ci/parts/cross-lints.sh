@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="Clippy for Windows, macOS and ARM; actionlint"
-inputs=("${test_sources[@]}" deploy/toolchains .github/workflows/)
 
 run() {
   local targets=(--target={x86_64-pc-windows-gnu,aarch64-apple-darwin})

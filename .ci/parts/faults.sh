@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="power cuts, kills, full and failing drives"
-inputs=("${program_sources[@]}" tests/faults/)
 
 run() {
   step "tools" test_tools

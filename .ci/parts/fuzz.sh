@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="every fuzz target for ten seconds"
-inputs=(proto/ node/bucket/ node/media/ node/platform/ tests/fuzz/)
 
 run() {
   step "compilers" compilers c++:g++ nasm:nasm

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="the app is linked and packed, unoptimised"
-inputs=("${program_sources[@]}" deploy/)
 
 run() {
   part_needs micromamba || return 0

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="the simulator finds every planted bug"
-inputs=(proto/ node/core/ simulations/)
 
 run() {
   step "simulator is built" build_simulator

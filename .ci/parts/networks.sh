@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="nodes behind routers and carriers"
-inputs=("${program_sources[@]}" tests/net/)
 
 run() {
   step "tools" test_tools socat:socat ping:iputils-ping script:bsdutils

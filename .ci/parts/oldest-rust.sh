@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="cargo check with the rust-version of Cargo.toml"
-inputs=("${test_sources[@]}" simulations/)
 
 check() {
   local version prefix

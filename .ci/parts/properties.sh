@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="the property tests, with fresh cases"
-inputs=("${program_sources[@]}")
 
 fresh_cases() {
   PROPTEST_RNG_SEED=$(date +%s)

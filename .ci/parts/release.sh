@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="the README's release build, demo, commands and install"
-inputs=("${program_sources[@]}" README.md)
 
 # As somebody who only wants the program gets it, and far from its sources. With --path, Cargo reuses target/release.
 install_and_run() {

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="the simulator, with known and fresh seeds"
-inputs=(proto/ node/core/ simulations/)
 
 # Seeds that once failed, the stories, and a fixed set of seeds.
 known_seeds() {

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="the tests of the main jobs, on the program that is shipped"
-inputs=("${test_sources[@]}" deploy/program.sh)
 
 run() {
   step "tools" test_tools

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="the program that is shipped: demo, package, image and containers"
-inputs=("${program_sources[@]}" deploy/)
 
 containers() {
   can_run "image and containers" docker || return 0

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="four studios for half an hour each, on the program that is shipped"
-inputs=("${program_sources[@]}" deploy/program.sh tests/soak/ tests/released/)
 
 run() {
   part_needs releases namespaces micromamba || return 0

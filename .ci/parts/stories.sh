@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="the other ignored tests, such as darktable; buckets on SeaweedFS"
-inputs=("${test_sources[@]}")
 
 # The gate plays these against MinIO.
 seaweedfs() {

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="cards, Samba, hash lists and the keyring"
-inputs=("${program_sources[@]}" tests/studio/)
 
 tools() {
   test_tools mcopy:mtools fusefat:fusefat smbd:samba smbclient:smbclient \

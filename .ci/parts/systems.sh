@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="the downloads for Windows, Linux and ARM in one library"
-inputs=("${program_sources[@]}" deploy/ tests/systems/ tests/released/nodes.py)
 
 run() {
   part_needs micromamba namespaces docker || return 0

@@ -1,6 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="the program that is shipped, beside every release and on its library"
-inputs=("${program_sources[@]}" deploy/program.sh tests/released/ tests/testdata/)
 
 run() {
   part_needs releases namespaces micromamba || return 0

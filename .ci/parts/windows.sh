@@ -1,11 +1,9 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="the portable tests and the demo under Wine"
-# One test compares figures in the prose with the simulator. The gate answers for that.
-inputs=("${test_sources[@]}" deploy/toolchains simulations/ .ci/wine-runner)
 
 run() {
   local target=x86_64-pc-windows-gnu passes
-  passes=$PWD/target/cross/passes/$(sources_of windows)
+  passes=$PWD/target/cross/passes/$(files | checksum)
   part_needs micromamba namespaces || return 0
   step "toolchains" toolchains wine
   step "tests are built" cross cargo test --locked --workspace --target "$target" --no-run

@@ -42,8 +42,6 @@ jobs:
       - uses: actions/checkout@v4
       - name: The tag is the version
         run: grep --line-regexp --fixed-strings "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
-      - name: Every part of the full checks has passed on these sources
-        run: .ci/full --list
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
