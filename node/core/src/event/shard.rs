@@ -1,7 +1,7 @@
 //! Shards as core and shell speak of them.
 
 use safelight_proto::id::{CodingId, Hash, NodeId, RollId, VolumeId};
-use safelight_proto::record::{Body, Coding};
+use safelight_proto::record::{Body, Coding, Layout};
 use safelight_proto::vocabulary::Urgency;
 
 /// One shard on one volume of this node, as the ledger has it.
@@ -91,7 +91,7 @@ pub struct Remake {
 /// The result of a [`Remake`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Made {
-    /// Coding and layout, where they are news.
+    /// See [`Remake::new_layout`].
     pub bodies: Vec<Body>,
     /// The new shards, where they lie durably.
     pub shards: Vec<(VolumeId, Shard)>,
@@ -108,5 +108,22 @@ impl Remake {
     /// Whether it is of use without room for any shard: their hashes are new, and with these any node can make them.
     pub fn lists_new_shards(&self) -> bool {
         self.layout.len() > self.known.len()
+    }
+
+    /// The coding record with the hashes of all `shards`, if some of them are new.
+    ///
+    /// The shell commits this record before it makes any shard durable. After a crash in between, a listed shard is found and
+    /// adopted. An unlisted one could never be read, although it may be among the last of its roll.
+    pub fn new_coding(&self, unit: u32, shard_bytes: u64, shards: Vec<Hash>) -> Option<Body> {
+        let Self { roll, coding, k, .. } = *self;
+        let has_new = shards.len() > self.known.len();
+        has_new.then_some(Body::Coding(Coding { roll, coding, k, unit, shard_bytes, shards }))
+    }
+
+    /// The layout record that places the new shards. The shell reports it with them, once they are durable.
+    pub fn new_layout(&self) -> Option<Body> {
+        let Self { roll, coding, .. } = *self;
+        self.lists_new_shards()
+            .then(|| Body::Layout(Layout { roll, coding, volumes: self.layout.clone(), levels: false }))
     }
 }

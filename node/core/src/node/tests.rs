@@ -31,6 +31,7 @@ mod forget;
 mod hours;
 mod idle;
 mod inbox;
+mod interrupted;
 mod join;
 mod levelling;
 mod line;

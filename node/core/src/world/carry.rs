@@ -106,7 +106,8 @@ impl<O: Observer> World<O> {
     }
 
     pub(super) fn done(&mut self, job: u64) {
-        let Some(Job { machine, task, broken, .. }) = self.jobs.remove(&job) else { return };
+        let Some(Job { machine, peers, task, broken }) = self.jobs.remove(&job) else { return };
+        let paused_until = self.machines[machine].paused_until;
         let event = match task {
             Task::Pull(stream) => {
                 let Stream { pull: Pull { want, hash, bytes, .. }, from, sent, ended } = *stream;
@@ -126,6 +127,10 @@ impl<O: Observer> World<O> {
                     self.stir();
                 }
                 Event::Pulled { want, outcome }
+            }
+            // A machine that stands still cannot commit the new coding, which comes before the shards.
+            Task::Remake(ref what) if what.lists_new_shards() && !broken && paused_until > self.now => {
+                return self.enter(Job::new(machine, peers, task), paused_until);
             }
             Task::Remake(what) => {
                 let outcome = if broken { Err("a line broke".into()) } else { self.remake(machine, &what) };

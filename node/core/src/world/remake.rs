@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use safelight_proto::id::{Hash, VolumeId};
-use safelight_proto::record::{Body, Coding, Layout, Roll};
+use safelight_proto::record::{Coding, Roll};
 use safelight_proto::shard::{Geometry, StreamShape};
 
 use super::carry::{Job, Task};
 use super::drive::File;
 use super::{Observer, World};
 use crate::code::unit_for;
-use crate::event::{Distance, Made, Remake, Shard};
+use crate::event::{Distance, Event, Made, Remake, Shard};
 use crate::place::stage;
 
 impl<O: Observer> World<O> {
@@ -106,15 +106,15 @@ impl<O: Observer> World<O> {
         if !shards.iter().all(|(volume, _)| self.can_read(machine, *volume)) {
             return Err("a drive failed".into());
         }
-        let mut bodies = Vec::new();
-        let all = what.known.len().max(what.layout.len());
-        if all > what.known.len() {
-            let (roll, coding, k) = (what.roll, what.coding, what.k);
-            let hashes = (0..all).map(|index| hash(index as u8)).collect();
-            bodies.push(Body::Coding(Coding { roll, coding, k, unit, shard_bytes: bytes, shards: hashes }));
-            bodies.push(Body::Layout(Layout { roll, coding, volumes: what.layout.clone(), levels: false }));
+        let hashes = (0..what.known.len().max(what.layout.len())).map(|index| hash(index as u8));
+        if let Some(coding) = what.new_coding(unit, bytes, hashes.collect()) {
+            let life = self.machines[machine].life;
+            self.book.enter(std::slice::from_ref(&coding));
+            self.hear(machine, Event::Say(vec![coding]));
+            if self.machines[machine].life != life {
+                return Err("it stopped".into());
+            }
         }
-        self.book.enter(&bodies);
         for (volume, shard) in &shards {
             let file = File {
                 roll: what.roll,
@@ -126,7 +126,7 @@ impl<O: Observer> World<O> {
             };
             self.place(*volume, shard.hash, file);
         }
-        Ok(Made { bodies, shards })
+        Ok(Made { bodies: Vec::from_iter(what.new_layout()), shards })
     }
 
     /// Reads k shards of some coding; whether what comes of them is right. Bad ones are moved aside where they lie.

@@ -5,20 +5,22 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use safelight_core::code::{FinishedShard, unit_for};
-use safelight_core::event::{Made, Remake};
+use safelight_core::event::{Event, Made, Remake};
 use safelight_core::ingest::CodingPlan;
 use safelight_core::place::stage;
 use safelight_core::restore::Rebuilder;
 use safelight_core::seal::WrappedKey;
 use safelight_drive::FsVolume;
 use safelight_proto::id::{Hash, LibraryId, VolumeId};
-use safelight_proto::record::{Body, Coding, Layout, Roll};
+use safelight_proto::record::Roll;
 use safelight_proto::shard::Geometry;
 
+use crate::context::Engine;
+use crate::driver::Unsettled;
 use crate::fetch::{Fault, Feed};
 use crate::transfer::CarryError;
 use crate::workers::bucket::Parts;
-use crate::writer::{Draft, Drafts, make_durable, remove_shards};
+use crate::writer::{Draft, Drafts, make_durable};
 
 /// Why a remaking broke off.
 pub(super) enum Trouble {
@@ -141,7 +143,12 @@ fn targets(rooms: &Rooms, remake: &Remake, bytes: u64) -> BTreeMap<u8, Arc<FsVol
 
 /// Makes the new shards durable, and says what they are. One that differs from what the coding's record promises is
 /// kept from ever counting.
-pub(super) async fn settle(remake: &Remake, roll: &Roll, finished: Finished) -> Result<Made, String> {
+pub(super) async fn settle(
+    engine: &Engine,
+    remake: &Remake,
+    roll: &Roll,
+    finished: Finished,
+) -> Result<Made, String> {
     let Finished { plan, output: Output { drafts, parts }, shards } = finished;
     if let Some(parts) = parts {
         return parts.finish().await.map_err(|error| error.to_string());
@@ -159,19 +166,18 @@ pub(super) async fn settle(remake: &Remake, roll: &Roll, finished: Finished) -> 
         let Some(hash) = hash(index) else { break };
         hashes.push(hash);
     }
-    let length = shards.first().map_or(0, |shard| shard.tree.len());
-    let kept = make_durable(drafts, &shards, &plan).await.map_err(|fault| fault.error.to_string())?;
-    let mut bodies = Vec::new();
-    if hashes.len() > remake.known.len() {
-        if hashes.len() < remake.layout.len() {
-            remove_shards(&kept).await;
-            return Err("a shard of the new layout was not made".into());
-        }
-        let (roll, coding) = (remake.roll, remake.coding);
-        let (k, unit) = (plan.k, plan.unit);
-        bodies.push(Body::Coding(Coding { roll, coding, k, unit, shard_bytes: length, shards: hashes }));
-        bodies.push(Body::Layout(Layout { roll, coding, volumes: remake.layout.clone(), levels: false }));
+    if hashes.len() < remake.layout.len() {
+        return Err("a shard of the new layout was not made".into());
     }
+    let length = shards.first().map_or(0, |shard| shard.tree.len());
+    if let Some(coding) = remake.new_coding(plan.unit, length, hashes) {
+        // While the data folder is full the record waits for room. Failing here would download the roll again and again.
+        if engine.core.settle(Event::Say(vec![coding.clone()])).await == Err(Unsettled::NoRoom) {
+            engine.core.tell(Event::Say(vec![coding])).await;
+        }
+    }
+    let kept = make_durable(drafts, &shards, &plan).await.map_err(|fault| fault.error.to_string())?;
+    let bodies = Vec::from_iter(remake.new_layout());
     let shards = kept.into_iter().map(|(volume, shard)| (volume.id(), shard)).collect();
     Ok(Made { bodies, shards })
 }

@@ -178,7 +178,7 @@ impl<'a> Remaking<'a> {
                 return Ok(None);
             }
         }
-        settle(&self.remake, &known.roll, blocking(|| job.finish()).await?).await.map(Some)
+        settle(self.engine, &self.remake, &known.roll, blocking(|| job.finish()).await?).await.map(Some)
     }
 
     /// Gives `job` the next stripes that the originals cover.
