@@ -59,7 +59,7 @@ impl Message {
 
 impl<O: Observer> World<O> {
     /// Two machines, of which one wants the other, try to connect.
-    pub(super) fn dial(&mut self, a: usize, b: usize) {
+    pub(crate) fn dial(&mut self, a: usize, b: usize) {
         let both = [a, b].iter().all(|m| self.machines[*m].is_awake(self.now));
         let may = self.network.may_connect(a, b, self.machines.len());
         if !both || !may || self.network.line(a, b).is_some() || self.network.is_parted(a, b, self.now) {
@@ -75,10 +75,12 @@ impl<O: Observer> World<O> {
         match (knows(a, b), knows(b, a)) {
             (true, true) => {
                 self.network.connect(a, b);
-                self.greet(a, b);
-                // The first may have lost its power over it.
-                if self.network.line(a, b).is_some() {
-                    self.greet(b, a);
+                // The handshake is over at both ends before either core hears of it. If the first loses its power then,
+                // the second has still met it, and notices later that the line is gone.
+                let ends =
+                    [(a, b), (b, a)].map(|(machine, peer)| (machine, peer, self.note_line(machine, peer)));
+                for (machine, peer, _) in ends.into_iter().filter(|(.., is_new)| *is_new) {
+                    self.hear(machine, Event::Connected(self.machines[peer].id));
                 }
                 self.stir();
             }
@@ -93,12 +95,9 @@ impl<O: Observer> World<O> {
         self.network.of(a).iter().any(|m| self.machines[*m].public && self.network.line(*m, b).is_some())
     }
 
-    fn greet(&mut self, machine: usize, peer: usize) {
-        let id = self.machines[peer].id;
-        let Some(running) = self.machines[machine].running_mut() else { return };
-        if running.near.insert(peer, None).is_none() {
-            self.hear(machine, Event::Connected(id));
-        }
+    /// Notes a line to `peer`. Returns false if the machine had not yet noticed the end of the last one.
+    fn note_line(&mut self, machine: usize, peer: usize) -> bool {
+        self.machines[machine].running_mut().is_some_and(|running| running.near.insert(peer, None).is_none())
     }
 
     /// One that is taken for a stranger asks at the door why.
