@@ -21,7 +21,7 @@ pub use adoption::Adopt;
 pub use body::*;
 pub use bucket::{BucketInfo, BucketUsage};
 pub use key::Key;
-pub use node::{BacklogCounts, NodeInfo, Process, Told, Way};
+pub use node::{BacklogCounts, Neighbour, NodeInfo, Process, Told, Visit, Way};
 pub use tombstone::Tombstone;
 pub use trash::{Trash, TrashHistory};
 

@@ -29,7 +29,7 @@ impl Action for Moved {
         if app.engine.core.ask(move |node| node.manifest().seeding_at(&id)).await?.is_none() {
             return Err(MovedError::IsAtItsPlace { node: self.node }.into());
         }
-        app.engine.core.settle(Event::Say(vec![Body::Seeding(Seeding { node: id, at: None })])).await?;
+        app.engine.core.settle(Event::Say(vec![Body::Seeding(Seeding::new(id, None))])).await?;
         let mut nodes = snapshot(app, Shoots::None).await?.nodes;
         nodes.retain(|node| node.id == id.to_string());
         Ok(Outcome::done(NodesDoc { nodes }))

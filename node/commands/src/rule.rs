@@ -129,6 +129,7 @@ fn another_site(topology: &safelight_core::place::Topology) -> VolumeView {
         media: Media::Nas,
         free: u64::MAX / 4,
         used: 0,
+        also_at: Default::default(),
         domain: None,
         host: None,
         trust_declared: true,

@@ -42,6 +42,9 @@ pub enum Event {
     Connected(NodeId),
     /// A member is no longer within reach.
     Disconnected(NodeId),
+    /// A connected member is on this node's local network, as link-local discovery shows, or is no longer.
+    /// [`Event::Disconnected`] implies the latter.
+    Neighbour { peer: NodeId, present: bool },
     /// A member asks: [`Request::Reconcile`] or [`Request::Push`]. The shell answers the others from its store.
     Asked { from: NodeId, request: Request, token: Token },
     /// A member answered one of our requests; an error says why it did not.

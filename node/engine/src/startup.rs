@@ -280,6 +280,11 @@ async fn listen_to(engine: Arc<Engine>, tokens: Arc<Tokens>, mut events: mpsc::R
                 engine.core.tell(Event::Connected(node)).await;
             }
             NetEvent::Disconnected { node } => engine.core.tell(Event::Disconnected(node)).await,
+            // A rehearsal has all its "places" on one network.
+            NetEvent::Neighbour { .. } if engine.trust_declared => {}
+            NetEvent::Neighbour { node, present } => {
+                engine.core.tell(Event::Neighbour { peer: node, present }).await;
+            }
             NetEvent::Gossip { from, bytes, verdict } => {
                 tracing::debug!(%from, bytes = bytes.len(), "gossip");
                 let token = tokens.issue(Waiting::Verdict(verdict));

@@ -21,6 +21,7 @@ mod codec;
 mod config;
 mod connection;
 mod dialer;
+mod discovered;
 mod echo;
 mod gate;
 mod handle;

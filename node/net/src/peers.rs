@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use libp2p::Multiaddr;
 use libp2p::swarm::ConnectionId;
 use safelight_proto::id::NodeId;
 use tokio::time::Instant;
 
 use crate::address::{Address, relay_of};
 use crate::connection::Connection;
+use crate::discovered::Discovered;
 use crate::handle::event::{Direction, NetEvent};
 use crate::signs::HeardPeer;
 
@@ -51,6 +53,9 @@ pub(super) struct Peers {
     told: BTreeMap<NodeId, (u64, bool)>,
     /// Nodes about which the engine may have to be told something.
     changed: BTreeSet<NodeId>,
+    discovered: Discovered,
+    /// Members that the engine knows to be on the local network.
+    neighbours: BTreeSet<NodeId>,
 }
 
 impl Peers {
@@ -174,6 +179,16 @@ impl Peers {
         }
     }
 
+    pub fn on_discovered(&mut self, node: NodeId, address: Multiaddr) {
+        self.discovered.add(node, address);
+        self.changed.extend(self.contains(&node).then_some(node));
+    }
+
+    pub fn on_discovery_expired(&mut self, node: NodeId, address: &Multiaddr) {
+        self.discovered.expire(&node, address);
+        self.changed.extend(self.contains(&node).then_some(node));
+    }
+
     /// All connections: node, its last join exchange, id, connection.
     pub fn links(&self) -> impl Iterator<Item = (NodeId, Option<Instant>, ConnectionId, &Link)> {
         self.nodes
@@ -196,7 +211,16 @@ impl Peers {
         while let Some(node) = self.changed.first().copied() {
             let peer = self.nodes.get(&node);
             match (self.told.get(&node), peer) {
-                (Some(told), Some(peer)) if *told == (peer.stretch, peer.is_open()) => {}
+                (Some(told), Some(peer)) if *told == (peer.stretch, peer.is_open()) => {
+                    let mut links = peer.links.values().filter(|link| link.open);
+                    let present = links.any(|link| self.discovered.is_local(&node, &link.address));
+                    let is_news =
+                        if present { self.neighbours.insert(node) } else { self.neighbours.remove(&node) };
+                    if is_news {
+                        self.changed.remove(&node);
+                        return Some(NetEvent::Neighbour { node, present });
+                    }
+                }
                 // A connection before the gate that is now behind it, in the same stretch.
                 (Some((stretch, false)), Some(peer)) if *stretch == peer.stretch => {
                     return self.tell_connected(node);
@@ -206,6 +230,8 @@ impl Peers {
                         self.changed.remove(&node);
                     }
                     self.told.remove(&node);
+                    self.neighbours.remove(&node);
+                    self.discovered.on_disconnected(&node);
                     return Some(NetEvent::Disconnected { node });
                 }
                 (None, Some(_)) => return self.tell_connected(node),
@@ -220,7 +246,7 @@ impl Peers {
         let peer = self.nodes.get(&node)?;
         let Connection { address, relayed, member, .. } = peer.summary()?;
         self.told.insert(node, (peer.stretch, member));
-        self.changed.remove(&node);
+        // The node stays in `changed`: it may be a neighbour, too.
         Some(NetEvent::Connected { node, address, relayed, member })
     }
 }
@@ -254,7 +280,11 @@ mod tests {
     const NODE: NodeId = NodeId([1; 32]);
 
     fn link(open: bool) -> Link {
-        let place = "/ip4/127.0.0.1/tcp/1".parse().expect("a multiaddr");
+        link_to("/ip4/127.0.0.1/tcp/1", open)
+    }
+
+    fn link_to(place: &str, open: bool) -> Link {
+        let place = place.parse().expect("a multiaddr");
         let address = Address::new(NODE, place);
         Link {
             address,
@@ -274,7 +304,7 @@ mod tests {
         ConnectionId::new_unchecked(n)
     }
 
-    /// What the engine is told now: `c` connected as a stranger, `m` as a member, `d` gone.
+    /// What the engine is told now: `c` connected as a stranger, `m` as a member, `d` gone, `+` and `-` on the LAN or not.
     fn told(peers: &mut Peers) -> String {
         let mut told = String::new();
         while let Some(event) = peers.news() {
@@ -282,6 +312,8 @@ mod tests {
                 NetEvent::Connected { member: false, .. } => 'c',
                 NetEvent::Connected { member: true, .. } => 'm',
                 NetEvent::Disconnected { .. } => 'd',
+                NetEvent::Neighbour { present: true, .. } => '+',
+                NetEvent::Neighbour { present: false, .. } => '-',
                 other => panic!("{other:?}"),
             });
         }
@@ -334,6 +366,25 @@ mod tests {
         peers.remove(NODE, id(1));
         peers.remove(NODE, id(2));
         assert_eq!(told(&mut peers), "");
+    }
+
+    #[tokio::test]
+    async fn only_a_discovered_member_is_a_neighbour() {
+        const LOCAL: &str = "/ip4/192.168.1.7/tcp/1";
+        let found: Multiaddr = LOCAL.parse().expect("a multiaddr");
+        let mut peers = Peers::default();
+        peers.add(NODE, id(1), link_to(LOCAL, true));
+        assert_eq!(told(&mut peers), "m", "a private address may be a tunnel");
+        peers.on_discovered(NODE, found.clone());
+        assert_eq!(told(&mut peers), "+");
+        peers.remove(NODE, id(1));
+        peers.add(NODE, id(2), link_to("/ip4/198.51.100.7/tcp/1", true));
+        assert_eq!(told(&mut peers), "dm", "it was carried away before the entry expired");
+        peers.remove(NODE, id(2));
+        peers.add(NODE, id(3), link_to(LOCAL, true));
+        assert_eq!(told(&mut peers), "dm+");
+        peers.on_discovery_expired(NODE, &found);
+        assert_eq!(told(&mut peers), "-");
     }
 
     #[tokio::test]

@@ -310,6 +310,24 @@ pub struct Seeding {
     pub node: NodeId,
     /// Where; nothing once it has moved.
     pub at: Option<Site>,
+    /// The owner's explanation for its meetings with computers of other sites.
+    pub explanation: Option<Explanation>,
+}
+
+impl Seeding {
+    /// States that `node` is filled at `site`, or with `None` that it has arrived at its own.
+    pub fn new(node: NodeId, site: Option<Site>) -> Self {
+        Self { node, at: site, explanation: None }
+    }
+}
+
+/// Why a computer shares a local network with computers of other sites.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Explanation {
+    /// It is used at several sites.
+    Travels,
+    /// The network is a VPN, and says nothing about where it is.
+    Vpn,
 }
 
 /// A rehearsed recovery: files were rebuilt without the shards of a site; the record's time says when.

@@ -65,6 +65,8 @@ pub(super) fn to_schema(body: &Body) -> Wire {
         Body::Seeding(b) => Wire::Seeding(schema::Seeding {
             node: b.node.0.to_vec(),
             at: b.at.as_ref().map(|site| site.name().to_owned()).unwrap_or_default(),
+            travels: b.explanation == Some(Explanation::Travels),
+            vpn: b.explanation == Some(Explanation::Vpn),
         }),
         Body::Drill(b) => Wire::Drill(drill_to_schema(b)),
         Body::Remove(b) => Wire::Remove(schema::Remove { node: b.node.0.to_vec() }),
@@ -129,7 +131,12 @@ pub(super) fn from_schema(body: Wire) -> Result<Body> {
             Body::Retired(Retired { what, retired: b.retired })
         }
         Wire::Seeding(b) => {
-            Body::Seeding(Seeding { node: NodeId::from_slice(&b.node)?, at: site_or_none(&b.at)? })
+            let explanation = b.travels.then_some(Explanation::Travels).or(b.vpn.then_some(Explanation::Vpn));
+            Body::Seeding(Seeding {
+                node: NodeId::from_slice(&b.node)?,
+                at: site_or_none(&b.at)?,
+                explanation,
+            })
         }
         Wire::Drill(b) => Body::Drill(drill_from_schema(b)?),
         Wire::Remove(b) => Body::Remove(Remove { node: NodeId::from_slice(&b.node)? }),

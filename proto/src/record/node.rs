@@ -36,6 +36,29 @@ pub struct NodeInfo {
     pub hours: String,
     /// The vaults that it knows of and that only a removed studio had admitted, with their names.
     pub cut_off: BTreeMap<NodeId, String>,
+    /// The members that it has met on a local network.
+    pub neighbours: BTreeMap<NodeId, Neighbour>,
+}
+
+/// A meeting with another member on a local network.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Neighbour {
+    /// Milliseconds since 1970. Renewed once a day while the meeting lasts.
+    pub last_met: u64,
+    /// The latest arrival of either node that the observer knew of. A later arrival voids the meeting, whatever the clocks say.
+    pub after_move: Hlc,
+    pub visit: Visit,
+}
+
+/// Whether a meeting is likely to recur.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Visit {
+    /// Counts until the two nodes part.
+    First,
+    /// A first visit that is over. It is kept only to recognise a second one.
+    Ended,
+    /// Counts also while the two nodes are apart.
+    Regular,
 }
 
 /// A way in which a node sends messages to people.
@@ -114,7 +137,28 @@ pub(super) fn to_schema(b: &NodeInfo) -> schema::Node {
         predecessors: b.predecessors.iter().map(predecessor).collect(),
         first: b.first.iter().map(|id| id.0.to_vec()).collect(),
         cut_off: b.cut_off.iter().map(cut_off).collect(),
+        neighbours: b.neighbours.iter().map(neighbour_to_schema).collect(),
     }
+}
+
+fn neighbour_to_schema((node, met): (&NodeId, &Neighbour)) -> schema::Neighbour {
+    schema::Neighbour {
+        node: node.0.to_vec(),
+        last_met: met.last_met,
+        after_move: met.after_move.0,
+        first_visit: met.visit != Visit::Regular,
+        ended: met.visit == Visit::Ended,
+    }
+}
+
+fn neighbour_from_schema(met: &schema::Neighbour) -> Option<(NodeId, Neighbour)> {
+    let visit = match (met.first_visit, met.ended) {
+        (true, false) => Visit::First,
+        (true, true) => Visit::Ended,
+        (false, _) => Visit::Regular,
+    };
+    let neighbour = Neighbour { last_met: met.last_met, after_move: Hlc(met.after_move), visit };
+    Some((NodeId::from_slice(&met.node).ok()?, neighbour))
 }
 
 fn way_from_schema(way: schema::Way) -> Result<Way> {
@@ -167,5 +211,6 @@ pub(super) fn from_schema(b: schema::Node) -> Result<NodeInfo> {
             .take(limit::FIRST_SHOOT_IDS)
             .collect(),
         cut_off: b.cut_off.into_iter().filter_map(cut_off_from_schema).take(limit::CUT_OFF_VAULTS).collect(),
+        neighbours: b.neighbours.iter().filter_map(neighbour_from_schema).take(limit::NEIGHBOURS).collect(),
     })
 }

@@ -82,7 +82,7 @@ fn bodies() -> Vec<Body> {
         Body::Scrubbed(Scrubbed { volume, shards: 812, bad: 1 }),
         Body::Retired(Retired { what: Leaver::Node(node), retired: true }),
         Body::Retired(Retired { what: Leaver::Volume(volume), retired: true }),
-        Body::Seeding(Seeding { node, at: Site::new("studio") }),
+        Body::Seeding(Seeding::new(node, Site::new("studio"))),
         Body::from(VolumeInfo {
             since: 1_700_000_000_000,
             absent: 1_800_000_000_000,
@@ -151,6 +151,18 @@ fn bodies() -> Vec<Body> {
             ..NodeInfo::default()
         }),
     ]
+}
+
+#[test]
+fn meetings_and_their_explanations_round_trip() {
+    let met = |(n, visit)| (NodeId([n; 32]), Neighbour { last_met: 7, after_move: Hlc(8), visit });
+    let neighbours = [(1, Visit::First), (2, Visit::Ended), (3, Visit::Regular)].map(met).into();
+    let node = Body::from(NodeInfo { name: "laptop".into(), neighbours, ..NodeInfo::default() });
+    let explained = |why| Body::Seeding(Seeding { node: NodeId([1; 32]), at: None, explanation: Some(why) });
+    for body in [node, explained(Explanation::Travels), explained(Explanation::Vpn)] {
+        let record = Record::sign(LIBRARY, Hlc::at(1_000), body, &key());
+        assert_eq!(Record::parse(LIBRARY, &record.bytes), Ok(record));
+    }
 }
 
 #[test]

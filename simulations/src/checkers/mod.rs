@@ -374,6 +374,7 @@ pub fn view(drive: &Drive, machines: &[Machine]) -> VolumeView {
         media: drive.media,
         free: drive.room(),
         used: 0,
+        also_at: Default::default(),
         domain: None,
         host: None,
         trust_declared: true,

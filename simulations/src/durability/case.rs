@@ -147,6 +147,7 @@ impl Case {
             media: drive.media,
             free: ROOM,
             used: 0,
+            also_at: Default::default(),
             domain: None,
             host: None,
             trust_declared: true,

@@ -141,7 +141,7 @@ impl Simulation {
         let retired = leavers.filter(|what| manifest.is_retired(what));
         bodies.extend(retired.map(|what| Body::Retired(Retired { what, retired: false })));
         let moved = members.into_iter().filter(|node| manifest.seeding_at(node).is_some());
-        bodies.extend(moved.map(|node| Body::Seeding(Seeding { node, at: None })));
+        bodies.extend(moved.map(|node| Body::Seeding(Seeding::new(node, None))));
         let invented =
             manifest.rolls().map(|(roll, _)| roll.roll).filter(|id| !self.book.rolls.contains_key(id));
         bodies.extend(invented.map(|roll| Body::Trash(Trash::new(roll, true, BTreeSet::new()))));

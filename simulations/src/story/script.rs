@@ -269,7 +269,7 @@ impl Simulation {
             Some(site) => format!("machine {machine} is filled at {}", site.name()),
             None => format!("machine {machine} has moved to its own site"),
         });
-        self.say(studio, vec![Body::Seeding(Seeding { node, at })]);
+        self.say(studio, vec![Body::Seeding(Seeding::new(node, at))]);
         Some(Vec::new())
     }
 

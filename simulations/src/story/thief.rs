@@ -250,7 +250,7 @@ fn of_members(node: &Node, trick: Trick, site: &Site, dice: &mut Dice) -> Vec<Bo
         Trick::ShutOut => others.into_iter().map(|node| Body::Remove(Remove { node })).collect(),
         _ => {
             let at = Some(site.clone());
-            others.into_iter().map(|node| Body::Seeding(Seeding { node, at: at.clone() })).collect()
+            others.into_iter().map(|node| Body::Seeding(Seeding::new(node, at.clone()))).collect()
         }
     }
 }

@@ -154,7 +154,7 @@ impl Joining {
         let keys = Keys { secret: *secret, library: invite.library, reading_key };
         let inviter = manifest.members().get(&invite.inviter).map(|member| member.site.clone());
         if plan.seeding {
-            let standing = Body::Seeding(Seeding { node: node_id(secret), at: inviter });
+            let standing = Body::Seeding(Seeding::new(node_id(secret), inviter));
             let key = SigningKey::from_bytes(secret);
             records.push(Record::sign(invite.library, Hlc::at(wall_millis()), standing, &key));
         }

@@ -178,7 +178,7 @@ fn helps(topology: &Topology, rule: &Rule, rolls: BTreeMap<RollId, RollView>) ->
 
 fn unhealable(topology: &Topology, loss: &Loss) -> UnhealableDoc {
     let hit = |view: &VolumeView| match loss {
-        Loss::Site(site) => view.site == *site,
+        Loss::Site(site) => view.sites().any(|at| at == site),
         Loss::Volume(id) => view.id == *id,
     };
     let last_studio = !topology.volumes().iter().any(|view| view.role == Role::Studio && !hit(view));

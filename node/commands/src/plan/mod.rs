@@ -159,6 +159,7 @@ fn added(
         Some(name) => Site::new(name).ok_or_else(|| NameError::NotAPlace { place: name.to_owned() })?,
         None => own.ok_or(PlanError::NoPlaceYet)?,
     };
+    let visited = node.visited_sites();
     let mut volumes = Vec::new();
     for (number, new) in (0u8..).zip(wanted) {
         let site = new.arg.site.clone().unwrap_or_else(|| site.clone());
@@ -178,6 +179,7 @@ fn added(
             node: host,
             role,
             site,
+            also_at: visited.get(&host).cloned().unwrap_or_default(),
             media: new.media,
             free: new.free,
             used: 0,

@@ -36,6 +36,7 @@ mod joins;
 mod legacy;
 mod lineage;
 mod places;
+mod sites;
 mod trash;
 mod view;
 

@@ -7,7 +7,7 @@ use safelight_proto::id::{CodingId, NodeId, RecordId, RollId, ShootId, VolumeId}
 use safelight_proto::record::{
     Body, Coding, Grace, Head, Hlc, Holding, Key, Layout, Leaver, NodeInfo, Roll, Scrubbed, VolumeInfo,
 };
-use safelight_proto::vocabulary::{Role, Rule, Site};
+use safelight_proto::vocabulary::{Role, Rule};
 
 use super::{Entry, Manifest};
 
@@ -73,27 +73,6 @@ impl Manifest {
         }
     }
 
-    /// Where `volume` is: its own site while it travels unmounted, else where its node stands. Where a vault's drives are
-    /// while nobody can look is not believed.
-    pub fn site_of(&self, volume: &VolumeInfo, node: &NodeId) -> Option<Site> {
-        let studio = self.members().get(node).is_some_and(|member| member.role == Role::Studio);
-        let own = volume.site.clone().filter(|_| studio && volume.absent != 0);
-        own.or_else(|| self.stands_at(node))
-    }
-
-    /// Where `node` stands: while it is filled elsewhere, there; else at its own site.
-    pub fn stands_at(&self, node: &NodeId) -> Option<Site> {
-        self.seeding_at(node).or_else(|| self.members().get(node).map(|member| member.site.clone()))
-    }
-
-    /// The site where `node` stands until it is moved to its own, by its own word or a studio's, the latest.
-    pub fn seeding_at(&self, node: &NodeId) -> Option<Site> {
-        match &self.latest_entry(by_anybody(|by| Key::Seeding(*node, by)), *node)?.body {
-            Body::Seeding(seeding) => seeding.at.clone(),
-            _ => None,
-        }
-    }
-
     /// Whether a node or volume is to be emptied, by a studio's word or its own node's, the latest.
     pub fn is_retired(&self, what: &Leaver) -> bool {
         self.retired_at(what).is_some()
@@ -109,7 +88,18 @@ impl Manifest {
         self.retirement(&Leaver::Node(*node)).filter(|entry| entry.author == *node).map(|entry| entry.hlc)
     }
 
+    /// When `volume` was declared to stay, if that is the last word.
+    pub fn kept_at(&self, volume: &VolumeId) -> Option<Hlc> {
+        let entry = self.retirement_entry(&Leaver::Volume(*volume))?;
+        matches!(&entry.body, Body::Retired(retired) if !retired.retired).then_some(entry.hlc)
+    }
+
     fn retirement(&self, what: &Leaver) -> Option<&Entry> {
+        self.retirement_entry(what)
+            .filter(|entry| matches!(&entry.body, Body::Retired(retired) if retired.retired))
+    }
+
+    fn retirement_entry(&self, what: &Leaver) -> Option<&Entry> {
         if !self.index.leavers.contains(what) {
             return None;
         }
@@ -117,8 +107,7 @@ impl Manifest {
             Leaver::Node(node) => Some(*node),
             Leaver::Volume(volume) => self.host_of(volume),
         };
-        let said = own.and_then(|own| self.latest_entry(by_anybody(|by| Key::Retired(*what, by)), own));
-        said.filter(|entry| matches!(&entry.body, Body::Retired(retired) if retired.retired))
+        self.latest_entry(by_anybody(|by| Key::Retired(*what, by)), own?)
     }
 
     /// The last scrub of `volume` by the node it hangs on, with its time.
@@ -393,6 +382,6 @@ impl Manifest {
 }
 
 /// The keys of one subject, over all authors.
-fn by_anybody(key: impl Fn(NodeId) -> Key) -> RangeInclusive<Key> {
+pub(super) fn by_anybody(key: impl Fn(NodeId) -> Key) -> RangeInclusive<Key> {
     key(LOW_NODE)..=key(HIGH_NODE)
 }

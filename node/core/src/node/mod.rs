@@ -20,10 +20,12 @@ mod facts;
 mod state;
 mod view;
 
+pub use self::facts::replacements::Replacement;
 pub use self::state::{Identity, State};
 pub use self::view::forecast::{Forecast, Load, Lowest, Queued, Route, WhatIf, Why};
 pub use self::view::health::TurnedAway;
 pub use self::view::inbox::Backlog;
+pub use self::view::meetings::Meeting;
 pub use self::view::members::Condition;
 pub use self::view::order::Rank;
 pub use self::view::packing::{Packing, Sparse};
@@ -137,6 +139,7 @@ impl Node {
         router.route(state, event);
         router.disconnect_removed(state);
         state.update_deletions();
+        state.update_replacements();
         router.review(state);
         router.exchange.begin_due(&mut state.context());
         router.transfer.start_due(&mut state.context());
@@ -163,17 +166,23 @@ impl Router {
             Event::Stopping => state.save_presence(),
             Event::Connected(peer) => self.connect(state, peer),
             Event::Disconnected(peer) => self.disconnect(state, peer),
+            Event::Neighbour { peer, present } => state.set_neighbour(peer, present),
             Event::Asked { from, request: Request::Promise(roll), token }
                 if !state.manifest().members().is_removed(&from) =>
             {
                 self.surplus.promise(&mut state.context(), &roll, token);
             }
             Event::Asked { from, request, token } => {
-                self.exchange.asked(&mut state.context(), from, request, token)
+                self.exchange.asked(&mut state.context(), from, request, token);
+                state.revoke_loss(from);
             }
             Event::Answered { from, question, answer } => {
+                let is_alive = answer.is_ok();
                 if !self.surplus.answered(state, from, question, &answer) {
                     self.exchange.answered(&mut state.context(), from, question, answer);
+                }
+                if is_alive {
+                    state.revoke_loss(from);
                 }
             }
             Event::Gossip { bytes, token } => self.exchange.gossip(&mut state.context(), &bytes, token),
@@ -240,7 +249,8 @@ impl Router {
     fn tick(&mut self, state: &mut Writer) {
         self.started = true;
         state.save_presence_when_due();
-        state.revoke_losses();
+        state.publish_neighbours();
+        self.exchange.probe_lost(state);
         self.catalogs.tick(&mut state.context());
         self.trash.tick(&mut state.context(), &mut |state, freed| self.catalogs.drop_gone(state, freed));
         self.surplus.finish_drops(&mut state.context(), |state, volume, hash| {

@@ -23,6 +23,7 @@ use crate::node::facts::memory::Persisted;
 use crate::node::facts::pool::Pool;
 use crate::node::facts::presence::Presence;
 use crate::node::facts::process::ThisProcess;
+use crate::node::facts::replacements::{Replacement, Replacements};
 use crate::node::facts::room::Reservations;
 use crate::node::facts::shoots::Names;
 use crate::node::facts::trouble::Trouble;
@@ -32,6 +33,7 @@ use crate::time::{Clock, Now};
 mod context;
 mod holdings;
 mod merge;
+mod neighbours;
 mod peers;
 mod removal;
 mod retention;
@@ -65,6 +67,7 @@ pub struct State {
     presence: Presence,
     process: ThisProcess,
     pool: Pool,
+    replacements: Replacements,
     trouble: Trouble,
     dirty: Dirty,
 }
@@ -107,6 +110,7 @@ impl State {
             presence: Presence::default(),
             process: ThisProcess::new(&seed),
             pool: Pool::default(),
+            replacements: Replacements::default(),
             trouble: Trouble::default(),
             dirty,
         }
@@ -145,6 +149,11 @@ impl State {
     /// The connected members.
     pub fn connected(&self) -> &BTreeSet<NodeId> {
         self.presence.connected()
+    }
+
+    /// The silent volumes that may have been replaced. No verdict rests on them.
+    pub fn replacements(&self) -> &BTreeMap<VolumeId, Replacement> {
+        self.replacements.all()
     }
 
     /// The shards on this node's open volumes.

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 
 use safelight_proto::vocabulary::Media;
 
-use super::MAX_N;
-use super::shape::{Pattern, Shape};
+use super::shape::{Clauses, Pattern, Shape};
+use super::{MAX_N, Topology};
 
 /// Steps after which a shape is given up as if it did not fit. A shape that fits takes a few dozen.
 const MAX_STEPS: u32 = 20_000;
@@ -100,6 +100,49 @@ pub(super) fn told_apart(ground: &Ground, shard: u64) -> Ground {
         needed
     };
     ground.iter().map(needed).collect()
+}
+
+/// The drives that shapes are bound to. A shape has each drive at one place, so visitors, which are lost with several, need
+/// a check of their own.
+pub(super) struct Drives {
+    stationary: Ground,
+    /// All drives, if any is a visitor.
+    with_visitors: Option<Ground>,
+}
+
+impl Drives {
+    /// `ground` builds the places from the units that its argument chooses.
+    pub fn new(topology: &Topology, ground: impl Fn(&dyn Fn(usize) -> bool) -> Ground) -> Self {
+        let units = topology.units();
+        let has_visitors = units.iter().any(|unit| !unit.also_at.is_empty());
+        Self {
+            stationary: ground(&|unit| units[unit].also_at.is_empty()),
+            with_visitors: has_visitors.then(|| ground(&|_| true)),
+        }
+    }
+
+    pub fn told_apart(&self, shard: u64) -> Self {
+        Self {
+            stationary: told_apart(&self.stationary, shard),
+            with_visitors: self.with_visitors.as_ref().map(|ground| told_apart(ground, shard)),
+        }
+    }
+
+    /// Like [`bind`]. Stationary drives are tried first, so a visitor never spoils a shape that fits without it.
+    pub fn bind(
+        &self,
+        topology: &Topology,
+        shape: &Shape,
+        patterns: &[Pattern],
+        clauses: Clauses,
+        shard: u64,
+        budget: &mut Budget,
+    ) -> Option<Vec<(usize, u8)>> {
+        bind(shape, patterns, &self.stationary, clauses.media, shard, budget).or_else(|| {
+            let counts = bind(shape, patterns, self.with_visitors.as_ref()?, clauses.media, shard, budget)?;
+            topology.spares(&counts, clauses.offsite, shape.code.spare()).then_some(counts)
+        })
+    }
 }
 
 /// (unit, shards on it) for `shape` with shards of `shard` bytes, such that no `media - 1` media hold more than the

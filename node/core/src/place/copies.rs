@@ -153,7 +153,8 @@ impl Search<'_> {
     fn go_on(&self, sets: &Sets, free: &[u64], roll: &OnUnits, chosen: &mut Vec<usize>) -> bool {
         let units = self.topology.units();
         let Some(set) = sets.get(chosen.len()) else {
-            return self.enough(chosen.iter().map(|unit| (units[*unit].place, units[*unit].media)));
+            return self.enough(chosen.iter().map(|unit| (units[*unit].place, units[*unit].media)))
+                && self.survives_visits(chosen);
         };
         let Some(place) = set.first().map(|unit| units[*unit].place) else { return false };
         let taken = |unit: &usize| sets.iter().flatten().chain(&*chosen).any(|other| other == unit);
@@ -174,6 +175,16 @@ impl Search<'_> {
             chosen.pop();
         }
         false
+    }
+
+    /// Whether one of the copies on `chosen` is left also where a drive is lost with a place that it only visits.
+    fn survives_visits(&self, chosen: &[usize]) -> bool {
+        if chosen.iter().all(|unit| self.topology.units()[*unit].also_at.is_empty()) {
+            return true;
+        }
+        let counts: Vec<(usize, u8)> = chosen.iter().map(|unit| (*unit, 1)).collect();
+        let spare = u8::try_from(chosen.len() - 1).unwrap_or(u8::MAX);
+        self.topology.spares(&counts, self.rule.offsite, spare)
     }
 
     fn enough(&self, drives: impl Iterator<Item = (usize, Media)>) -> bool {

@@ -253,7 +253,7 @@ fn of_spread(topology: &Topology, rule: &Rule, spread: &Spread) -> RollStanding 
     let smallest = failing.into_iter().flatten().filter(|(size, _)| *size > 0).min_by_key(|(size, _)| *size);
     let culprit = if by_unit.unreadable { Some(FatalLoss::Unreadable) } else { smallest.map(|(_, c)| c) };
 
-    let gone = |place: usize| spread.survives(|unit| units[unit].place == place);
+    let gone = |place: usize| spread.survives(|unit| units[unit].is_lost_with(place));
     RollStanding {
         copies,
         media: media_met,
@@ -274,8 +274,8 @@ struct Groups {
 impl Groups {
     fn of(topology: &Topology, spread: &Spread) -> Self {
         let held = || spread.units().iter().map(|unit| &topology.units()[*unit]);
-        let (mut media, mut places): (Vec<Media>, Vec<usize>) =
-            held().map(|unit| (unit.media, unit.place)).unzip();
+        let mut media: Vec<Media> = held().map(|unit| unit.media).collect();
+        let mut places: Vec<usize> = held().flat_map(|unit| unit.places()).collect();
         media.sort_unstable();
         media.dedup();
         places.sort_unstable();
@@ -293,7 +293,7 @@ impl Groups {
     }
 
     fn by_place(&self, topology: &Topology, spread: &Spread) -> Vec<u128> {
-        let of = |place: &usize| spread.mask(|unit| topology.units()[unit].place == *place);
+        let of = |place: &usize| spread.mask(|unit| topology.units()[unit].is_lost_with(*place));
         self.places.iter().map(of).collect()
     }
 }
@@ -310,7 +310,7 @@ fn falls(topology: &Topology, culprit: &FatalLoss, unit: usize) -> bool {
     match culprit {
         FatalLoss::Unreadable => false,
         FatalLoss::Sites(sites) => {
-            topology.places()[view.place].sites.iter().any(|site| sites.contains(site))
+            view.places().flat_map(|place| &topology.places()[place].sites).any(|site| sites.contains(site))
         }
         FatalLoss::Media(media) => media.contains(&view.media),
         FatalLoss::Volumes(ids) => view.volumes.iter().any(|at| ids.contains(&topology.volumes()[*at].id)),

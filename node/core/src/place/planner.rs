@@ -6,7 +6,7 @@ use std::sync::Arc;
 use safelight_proto::id::VolumeId;
 use safelight_proto::vocabulary::{Rule, Site};
 
-use super::bind::{Budget, Ground, Spot, bind, by_room, told_apart};
+use super::bind::{Budget, Drives, Ground, Spot, bind, by_room, told_apart};
 use super::copies::{OnUnits, Search, Sets, Whole};
 use super::loss::{LossRates, yearly_loss};
 use super::shape::{Clauses, Code, Kind, Pattern, Shape, patterns, shapes};
@@ -196,9 +196,9 @@ impl Planner {
     /// The best ranked shape for which there are drives.
     fn first_fit(&mut self, clauses: Clauses, ask: Ask, sealed_len: u64) -> Option<Found> {
         let mut budget = Budget::new();
-        let all = self.ground(|unit| self.free[unit]);
-        let ground: Vec<Ground> = (1..=MAX_K).map(|k| told_apart(&all, shard_room(sealed_len, k))).collect();
-        let endless = told_apart(&self.ground(|_| u64::MAX), 1);
+        let all = self.drives();
+        let drives: Vec<Drives> = (1..=MAX_K).map(|k| all.told_apart(shard_room(sealed_len, k))).collect();
+        let endless = told_apart(&self.ground(|_| Some(u64::MAX)), 1);
         for (group, codes) in self.groups(ask).into_iter().enumerate() {
             let key = (clauses, ask, group);
             let possible: BTreeSet<Code> =
@@ -219,8 +219,8 @@ impl Planner {
                     continue;
                 }
                 let shard = shard_room(sealed_len, shape.code.k);
-                let ground = &ground[usize::from(shape.code.k) - 1];
-                if bind(shape, patterns, ground, media, shard, &mut budget).is_some() {
+                let drives = &drives[usize::from(shape.code.k) - 1];
+                if drives.bind(&self.topology, shape, patterns, clauses, shard, &mut budget).is_some() {
                     fit = Some(at);
                     break;
                 }
@@ -281,12 +281,16 @@ impl Planner {
         found
     }
 
-    /// The places by kind, with the room that `free` says.
-    fn ground(&self, free: impl Fn(usize) -> u64) -> Ground {
+    fn drives(&self) -> Drives {
+        Drives::new(&self.topology, |chosen| self.ground(|unit| chosen(unit).then_some(self.free[unit])))
+    }
+
+    /// The places by kind, with the units for which `free` gives the room.
+    fn ground(&self, free: impl Fn(usize) -> Option<u64>) -> Ground {
         let mut members: Vec<Vec<_>> = vec![Vec::new(); self.kind_of.len()];
         for (unit, view) in self.topology.units().iter().enumerate() {
-            if self.free[unit] > 0 {
-                members[view.place].push((unit, view.media, free(unit)));
+            if let Some(free) = free(unit).filter(|_| self.free[unit] > 0) {
+                members[view.place].push((unit, view.media, free));
             }
         }
         let mut ground: Ground = vec![Vec::new(); self.kinds.len()];
@@ -299,14 +303,15 @@ impl Planner {
     /// Of the equally ranked shapes the one whose fullest drive keeps most room; then the lowest volumes.
     fn most_balanced(&self, found: Found, sealed_len: u64) -> Option<Plan> {
         let shapes = &self.shapes[&(found.clauses, found.ask, found.group)][found.start..];
-        let ground = self.ground(|unit| self.free[unit]);
+        let drives = self.drives();
         let first = shapes.first()?;
         let ties = shapes.iter().take_while(|shape| shape.rank == first.rank).take(MAX_TIES);
         let bound = ties.enumerate().filter_map(|(at, shape)| {
             let shard = shard_room(sealed_len, shape.code.k);
-            let ground = told_apart(&ground, shard);
+            let drives = drives.told_apart(shard);
             let mut budget = if at == 0 { Budget::new() } else { Budget::small() };
-            let mut counts = bind(shape, &self.patterns, &ground, found.clauses.media, shard, &mut budget)?;
+            let mut counts =
+                drives.bind(&self.topology, shape, &self.patterns, found.clauses, shard, &mut budget)?;
             counts.sort_unstable();
             let left = counts.iter().map(|(unit, count)| self.free[*unit] - shard * u64::from(*count)).min();
             Some((std::cmp::Reverse(left), shape.code, counts, shape.loss))

@@ -251,6 +251,7 @@ impl WhatIf<'_> {
                 media: *media,
                 free: room[at],
                 used: 0,
+                also_at: Default::default(),
                 domain: None,
                 host: None,
                 trust_declared: true,

@@ -1,6 +1,7 @@
 //! The volumes there are, and which of them fail together.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter;
 
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::vocabulary::{Media, Role, Site};
@@ -17,6 +18,8 @@ pub struct VolumeView {
     pub role: Role,
     /// Where it is: its host's site, or its own while it travels.
     pub site: Site,
+    /// Other sites where its node has been seen. The volume counts as lost with any of them.
+    pub also_at: BTreeSet<Site>,
     /// Its medium.
     pub media: Media,
     /// Bytes that may be newly used; zero for a volume that takes no new shards.
@@ -32,6 +35,13 @@ pub struct VolumeView {
     pub host: Option<String>,
     /// Take the declarations as they are, whatever `domain` and `host` say.
     pub trust_declared: bool,
+}
+
+impl VolumeView {
+    /// Every site whose loss takes this volume.
+    pub fn sites(&self) -> impl Iterator<Item = &Site> {
+        iter::once(&self.site).chain(&self.also_at)
+    }
 }
 
 /// How [`VolumeView::domain`] names a drive of which nothing is known.
@@ -55,8 +65,20 @@ pub(super) struct Unit {
     pub volumes: Vec<usize>,
     /// Position in [`Topology::places`].
     pub place: usize,
+    /// The other places that it is lost with.
+    pub also_at: BTreeSet<usize>,
     /// A drive has one medium: that of its volume with the lowest id.
     pub media: Media,
+}
+
+impl Unit {
+    pub fn places(&self) -> impl Iterator<Item = usize> {
+        iter::once(self.place).chain(self.also_at.iter().copied())
+    }
+
+    pub fn is_lost_with(&self, place: usize) -> bool {
+        self.place == place || self.also_at.contains(&place)
+    }
 }
 
 /// Sites that fail together: mostly one.
@@ -83,8 +105,13 @@ impl Topology {
         let mut volumes: Vec<_> = volumes.into_iter().collect();
         volumes.sort_by_key(|volume| volume.id);
         volumes.dedup_by_key(|volume| volume.id);
-        let (places, place_of) = group_sites(&volumes);
-        let (units, unit_of) = group_volumes(&volumes, &place_of);
+        let (places, place_of) = group_sites(&volumes, true);
+        let (mut units, unit_of) = group_volumes(&volumes, &place_of);
+        for (volume, unit) in volumes.iter().zip(&unit_of) {
+            let unit = &mut units[*unit];
+            let visited = volume.also_at.iter().filter_map(|site| place_of_site(&places, site));
+            unit.also_at.extend(visited.filter(|place| *place != unit.place));
+        }
         Self { volumes, unit_of, units, places }
     }
 
@@ -115,8 +142,9 @@ impl Topology {
             let one = unit.volumes.iter().all(|at| proven[*at] == proven[unit.volumes[0]]);
             if one { Collision::Drive(ids) } else { Collision::Unclear(ids) }
         });
-        let hosts = self.places.iter().filter(|place| place.sites.len() > 1);
-        drives.chain(hosts.map(|place| Collision::Host(place.sites.clone()))).collect()
+        let (by_host, _) = group_sites(&self.volumes, false);
+        let hosts = by_host.into_iter().filter(|place| place.sites.len() > 1);
+        drives.chain(hosts.map(|place| Collision::Host(place.sites))).collect()
     }
 
     /// Returns a copy with one more volume, for what-if queries.
@@ -167,7 +195,25 @@ impl Topology {
     }
 
     pub(super) fn place_of_site(&self, site: &Site) -> Option<usize> {
-        self.places.iter().position(|place| place.sites.contains(site))
+        place_of_site(&self.places, site)
+    }
+
+    /// Whether the loss of any `losses` places takes at most `spare` of the shards, which are given as counts by unit.
+    pub(super) fn spares(&self, counts: &[(usize, u8)], losses: u8, spare: u8) -> bool {
+        let places: BTreeSet<usize> =
+            counts.iter().flat_map(|(unit, _)| self.units[*unit].places()).collect();
+        self.spares_of(&Vec::from_iter(places), counts, losses, spare)
+    }
+
+    fn spares_of(&self, places: &[usize], counts: &[(usize, u8)], losses: u8, spare: u8) -> bool {
+        losses == 0
+            || places.iter().enumerate().all(|(at, place)| {
+                let (lost, left): (Vec<_>, Vec<_>) =
+                    counts.iter().partition(|(unit, _)| self.units[*unit].is_lost_with(*place));
+                let spare =
+                    lost.iter().try_fold(spare, |spare, (_, count): &(usize, u8)| spare.checked_sub(*count));
+                spare.is_some_and(|spare| self.spares_of(&places[at + 1..], &left, losses - 1, spare))
+            })
     }
 
     /// Where new shards of a unit go: its roomiest volume. Volumes of one drive mostly share their room, so
@@ -179,13 +225,18 @@ impl Topology {
     }
 }
 
-/// The places, and the place of every volume. Sites join when a machine is at both.
-fn group_sites(volumes: &[VolumeView]) -> (Vec<Place>, Vec<usize>) {
-    let mut sites: Vec<&Site> = volumes.iter().map(|volume| &volume.site).collect();
+fn place_of_site(places: &[Place], site: &Site) -> Option<usize> {
+    places.iter().position(|place| place.sites.contains(site))
+}
+
+/// The places, and the place of every volume. Sites join when a machine is at both. `with_visits`, a site also joins another
+/// whose loss takes all its volumes, so that the planner sees a lone laptop as a part of the site that it visits.
+fn group_sites(volumes: &[VolumeView], with_visits: bool) -> (Vec<Place>, Vec<usize>) {
+    let mut sites: Vec<&Site> = volumes.iter().flat_map(VolumeView::sites).collect();
     sites.sort();
     sites.dedup();
-    let site_of = |volume: &VolumeView| sites.binary_search(&&volume.site).expect("collected above");
-    let site_of: Vec<usize> = volumes.iter().map(site_of).collect();
+    let index_of = |site: &Site| sites.binary_search(&site).expect("collected above");
+    let site_of: Vec<usize> = volumes.iter().map(|volume| index_of(&volume.site)).collect();
 
     let mut group: Vec<usize> = (0..sites.len()).collect();
     let mut site_of_host: BTreeMap<&str, usize> = BTreeMap::new();
@@ -193,6 +244,13 @@ fn group_sites(volumes: &[VolumeView]) -> (Vec<Place>, Vec<usize>) {
         let (Some(host), site) = (&volume.host, *site) else { continue };
         let first = *site_of_host.entry(host).or_insert(site);
         join(&mut group, first, site);
+    }
+    if with_visits && volumes.iter().any(|volume| !volume.also_at.is_empty()) {
+        let sites_of: Vec<Vec<usize>> =
+            volumes.iter().map(|volume| volume.sites().map(index_of).collect()).collect();
+        while let Some((inner, outer)) = find_contained(&sites_of, &group) {
+            join(&mut group, inner, outer);
+        }
     }
 
     let mut heads = group.clone();
@@ -210,6 +268,19 @@ fn group_sites(volumes: &[VolumeView]) -> (Vec<Place>, Vec<usize>) {
     (places, place_of)
 }
 
+/// Finds two groups of sites such that the loss of the second takes every volume that the loss of the first does.
+fn find_contained(sites_of: &[Vec<usize>], group: &[usize]) -> Option<(usize, usize)> {
+    let mut common: BTreeMap<usize, BTreeSet<usize>> = BTreeMap::new();
+    for sites in sites_of {
+        let groups: BTreeSet<usize> = sites.iter().map(|site| group[*site]).collect();
+        for one in &groups {
+            let others = common.entry(*one).or_insert_with(|| groups.clone());
+            others.retain(|other| other != one && groups.contains(other));
+        }
+    }
+    common.into_iter().find_map(|(inner, outers)| Some((inner, *outers.first()?)))
+}
+
 /// The units, and the unit of every volume.
 fn group_volumes(volumes: &[VolumeView], place_of: &[usize]) -> (Vec<Unit>, Vec<usize>) {
     let mut units: Vec<Unit> = Vec::new();
@@ -217,7 +288,12 @@ fn group_volumes(volumes: &[VolumeView], place_of: &[usize]) -> (Vec<Unit>, Vec<
     for (at, first) in group_by_drive(volumes, place_of, true).into_iter().enumerate() {
         let unit = if first == at { units.len() } else { unit_of[first] };
         if first == at {
-            units.push(Unit { volumes: Vec::new(), place: place_of[at], media: volumes[at].media });
+            units.push(Unit {
+                volumes: Vec::new(),
+                place: place_of[at],
+                also_at: BTreeSet::new(),
+                media: volumes[at].media,
+            });
         }
         units[unit].volumes.push(at);
         unit_of.push(unit);

@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::VolumeId;
-use safelight_proto::vocabulary::{Media, Rule};
+use safelight_proto::vocabulary::{Media, Rule, Site};
 
 use super::plan::{NOWHERE, RollCondition, Stock, meets, view};
 use crate::place::{LossRates, MAX_N, Topology, shard_room, yearly_loss};
@@ -67,9 +67,9 @@ fn base(stock: &Stock) -> Vec<Option<VolumeId>> {
 /// What makes one layout better than another that takes as many shards: the estimated loss, then the room left.
 type Rank = (u64, Reverse<u64>);
 
-/// What drives have in common that are alike to a search: place, medium, shards of this roll, and whether more are
+/// What drives have in common that are alike to a search: places, medium, shards of this roll, and whether more are
 /// wanted there already.
-type DriveClass<'a> = (&'a str, Media, usize, bool);
+type DriveClass<'a> = (&'a str, &'a BTreeSet<Site>, Media, usize, bool);
 
 #[derive(Clone)]
 struct Search<'a> {
@@ -124,7 +124,7 @@ impl Search<'_> {
         let mut alike: BTreeMap<DriveClass, Vec<(u64, VolumeId)>> = BTreeMap::new();
         for volume in self.topology.volumes().iter().filter(|volume| volume.free >= self.shard()) {
             let wanted = self.stock.wanted.contains(&volume.id);
-            let key = (volume.site.key(), volume.media, held(volume.id), wanted);
+            let key = (volume.site.key(), &volume.also_at, volume.media, held(volume.id), wanted);
             alike.entry(key).or_default().push((volume.free, volume.id));
         }
         let mut drives = Vec::new();

@@ -67,12 +67,16 @@ pub fn unhealable<'a>(
 fn losses(topology: &Topology) -> Vec<(Loss, BTreeSet<VolumeId>)> {
     let mut at: BTreeMap<String, (Site, BTreeSet<VolumeId>)> = BTreeMap::new();
     for volume in topology.volumes() {
-        let site =
-            at.entry(volume.site.key().to_owned()).or_insert_with(|| (volume.site.clone(), BTreeSet::new()));
-        site.1.insert(volume.id);
+        for site in volume.sites() {
+            let (_, lost) =
+                at.entry(site.key().to_owned()).or_insert_with(|| (site.clone(), BTreeSet::new()));
+            lost.insert(volume.id);
+        }
     }
     let several = at.values().filter(|(_, volumes)| volumes.len() > 1).flat_map(|(_, volumes)| volumes);
-    let volumes = several.map(|id| (Loss::Volume(*id), BTreeSet::from([*id])));
+    let mut listed = BTreeSet::new();
+    let volumes =
+        several.filter(|id| listed.insert(**id)).map(|id| (Loss::Volume(*id), BTreeSet::from([*id])));
     let sites = at.values().map(|(site, volumes)| (Loss::Site(site.clone()), volumes.clone()));
     sites.chain(volumes).collect()
 }

@@ -28,6 +28,7 @@ fn volume(n: usize, site: usize, media: usize, free: u64) -> VolumeView {
         media: Media::ALL[media],
         free: free * GB,
         used: 0,
+        also_at: Default::default(),
         domain: None,
         host: None,
         trust_declared: true,

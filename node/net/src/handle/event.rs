@@ -34,7 +34,7 @@ pub enum Direction {
 
 /// What the network tells the engine.
 ///
-/// Connected and Disconnected come in order and are never lost; a slow engine may miss a quick
+/// Connected, Neighbour and Disconnected come in order and are never lost; a slow engine may miss a quick
 /// disconnection and return only if it would have seen both at once. Everything else that comes
 /// from peers is dropped when the engine is slower than they are: a request then fails at its
 /// sender, gossip comes again by reconciliation.
@@ -57,6 +57,8 @@ pub enum NetEvent {
     },
     /// The last connection of a node is gone.
     Disconnected { node: NodeId },
+    /// A connected member is found on the local network, or no longer. `Disconnected` implies the latter.
+    Neighbour { node: NodeId, present: bool },
     /// A request. Dropping `reply` refuses it.
     Request {
         /// Who asks, proved by the connection's handshake.

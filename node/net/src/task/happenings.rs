@@ -130,10 +130,22 @@ impl Task {
                 // To call an IPv6 address that means something on one cable only, one has to know which cable.
                 let needs_cable =
                     |place: &Multiaddr| ip_of(place).is_some_and(|ip| ip.is_ipv6() && is_link_local(ip));
-                for (peer, place) in found.into_iter().filter(|(_, place)| !needs_cable(place)) {
+                for (peer, place) in found {
                     let Ok(node) = node_id(&peer) else { continue };
+                    self.peers.on_discovered(node, place.clone());
+                    if needs_cable(&place) {
+                        continue;
+                    }
                     self.dialer.learn(node, [place.clone()], now);
                     self.outbox.push(NetEvent::Discovered { node, address: Address::new(node, place) });
+                }
+            }
+            BehaviourEvent::MdnsV4(mdns::Event::Expired(gone))
+            | BehaviourEvent::MdnsV6(mdns::Event::Expired(gone)) => {
+                for (peer, place) in gone {
+                    if let Ok(node) = node_id(&peer) {
+                        self.peers.on_discovery_expired(node, &place);
+                    }
                 }
             }
             _ => {}

@@ -20,6 +20,9 @@ pub(crate) struct Catalogs {
     pub(crate) kept: BTreeSet<Hash>,
     missing: BTreeMap<Hash, Missing>,
     head_due: u64,
+    /// When the newest volume was made, milliseconds since 1970, as of this version of the volumes.
+    newest_volume: u64,
+    volumes_version: u64,
 }
 
 #[derive(Debug)]
@@ -79,7 +82,7 @@ impl Catalogs {
 
     pub(crate) fn tick(&mut self, cx: &mut Context<Self>) {
         self.fetch_catalogs(cx);
-        if self.head_due <= cx.now().steady && cx.belongs() {
+        if (self.has_volume_been_added(cx) || self.head_due <= cx.now().steady) && cx.belongs() {
             self.head_due = cx.now().steady + HEAD_INTERVAL_MS;
             let head = Head {
                 records: cx.manifest().count(),
@@ -88,6 +91,17 @@ impl Catalogs {
             };
             cx.publish(vec![Body::Head(head)]);
         }
+    }
+
+    /// A head after a new volume shows every member that this node was not silent when that volume was added.
+    fn has_volume_been_added(&mut self, state: &State) -> bool {
+        let version = state.manifest().volumes_version();
+        if std::mem::replace(&mut self.volumes_version, version) == version {
+            return false;
+        }
+        let made = state.manifest().each_volume().map(|(_, info)| info.since);
+        let newest = made.filter(|since| state.now().is_credible(*since)).max().unwrap_or(0);
+        std::mem::replace(&mut self.newest_volume, newest) < newest
     }
 
     fn fetch_catalogs(&mut self, cx: &mut Context<Self>) {

@@ -111,6 +111,15 @@ impl Exchange {
         }
     }
 
+    /// On a studio, asks connected members that were declared lost at once. Only an answer revokes the loss.
+    pub(crate) fn probe_lost(&mut self, state: &State) {
+        let idle = self.peers.iter_mut().filter(|(_, peer)| peer.asked.is_none());
+        for (_, peer) in idle.filter(|(id, _)| state.manifest().is_lost(id) && state.am_studio()) {
+            peer.due = peer.due.min(state.now().steady);
+            peer.patient = false;
+        }
+    }
+
     pub(crate) fn part(&mut self, peer: NodeId) {
         self.peers.remove(&peer);
     }

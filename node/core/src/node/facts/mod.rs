@@ -8,6 +8,7 @@ pub(crate) mod memory;
 pub(crate) mod pool;
 pub(crate) mod presence;
 pub(crate) mod process;
+pub(crate) mod replacements;
 pub(crate) mod room;
 pub(crate) mod shoots;
 pub(crate) mod trouble;

@@ -5,7 +5,7 @@
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_proto::id::{RollId, ShootId, VolumeId};
+use safelight_proto::id::{NodeId, RollId, ShootId, VolumeId};
 use safelight_proto::vocabulary::{Rule, Site};
 
 use crate::place::{Plan, Topology, VolumeView, shard_room};
@@ -54,6 +54,7 @@ pub(crate) struct Inputs {
     /// In the order of the volumes' ids.
     pub(crate) volumes: Vec<VolumeStatus>,
     pub(crate) reserved: BTreeMap<VolumeId, u64>,
+    pub(crate) visited: BTreeMap<NodeId, BTreeSet<Site>>,
 }
 
 /// What can change about a volume while the records of volumes and members stay the same.
@@ -307,8 +308,8 @@ impl Pool {
 
 fn alike(old: &Topology, new: &Topology) -> bool {
     fn rough(view: &VolumeView) -> impl PartialEq + use<'_> {
-        let VolumeView { id, node, role, site, media, domain, host, trust_declared, .. } = view;
-        (id, node, role, site, media, domain, host, trust_declared, view.free.checked_ilog2())
+        let VolumeView { id, node, role, site, also_at, media, domain, host, trust_declared, .. } = view;
+        (id, node, role, site, also_at, media, domain, host, trust_declared, view.free.checked_ilog2())
     }
     let same = |a: &VolumeView, b: &VolumeView| rough(a) == rough(b);
     let (old, new) = (old.volumes(), new.volumes());
@@ -346,6 +347,7 @@ mod tests {
                 media: Media::Hdd,
                 free,
                 used: 0,
+                also_at: Default::default(),
                 domain: None,
                 host: None,
                 trust_declared: true,
@@ -361,7 +363,12 @@ mod tests {
             });
             searched
         };
-        let inputs = Inputs { volumes_version: 0, volumes: vec![], reserved: BTreeMap::new() };
+        let inputs = Inputs {
+            volumes_version: 0,
+            volumes: vec![],
+            reserved: BTreeMap::new(),
+            visited: BTreeMap::new(),
+        };
         let mut pool = pool_with(600);
         assert_eq!([100, 100, 99].map(|bytes| searches(&pool, bytes)), [true, false, true]);
         pool.refresh(pool_with(600), inputs.clone());

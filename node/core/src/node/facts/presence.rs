@@ -26,6 +26,10 @@ pub(crate) struct Presence {
     met: BTreeMap<NodeId, u64>,
     /// When each was last within reach since the start, milliseconds of the steady clock.
     parted: BTreeMap<NodeId, u64>,
+    /// Members that are on this node's local network now.
+    neighbours: BTreeSet<NodeId>,
+    /// When each last left the local network since the start, milliseconds of the steady clock.
+    left_network: BTreeMap<NodeId, u64>,
     /// How long each had been silent when this node started, milliseconds of running time.
     silent_before: BTreeMap<NodeId, u64>,
     started: Option<u64>,
@@ -70,6 +74,33 @@ impl Presence {
         self.connected.remove(&peer);
         self.awaited.remove(&peer);
         self.parted.insert(peer, now.steady);
+        self.set_neighbour(peer, false, now);
+    }
+
+    pub(crate) fn neighbours(&self) -> &BTreeSet<NodeId> {
+        &self.neighbours
+    }
+
+    pub(crate) fn set_neighbour(&mut self, peer: NodeId, present: bool, now: Now) {
+        if present {
+            self.neighbours.insert(peer);
+        } else if self.neighbours.remove(&peer) {
+            self.left_network.insert(peer, now.steady);
+        }
+    }
+
+    /// How long `peer` has been connected without being on the local network, milliseconds; zero if it is not.
+    pub(crate) fn apart_for(&self, peer: &NodeId, now: Now) -> u64 {
+        if !self.connected.contains(peer) || self.neighbours.contains(peer) {
+            return 0;
+        }
+        let since = self.met.get(peer).max(self.left_network.get(peer)).copied().unwrap_or(now.steady);
+        now.steady.saturating_sub(since).min(self.awake_for(now))
+    }
+
+    /// Milliseconds since this node started or its machine woke up.
+    pub(crate) fn awake_for(&self, now: Now) -> u64 {
+        self.running_for(now).min(now.steady.saturating_sub(self.woke))
     }
 
     /// Stops waiting for the records of `peer`; `synced` tells whether they came.

@@ -51,7 +51,12 @@ impl ThisProcess {
     pub(crate) fn announce(&mut self, info: NodeInfo, began: Hlc, twin_seen: u64) -> NodeInfo {
         if self
             .announced
-            .replace(NodeInfo { process: None, cut_off: Default::default(), ..info.clone() })
+            .replace(NodeInfo {
+                process: None,
+                cut_off: Default::default(),
+                neighbours: Default::default(),
+                ..info.clone()
+            })
             .is_none()
         {
             (self.own.began, self.own.twin_seen) = (began, twin_seen);

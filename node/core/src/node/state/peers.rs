@@ -18,13 +18,15 @@ impl Writer<'_> {
         if first || self.memory().heard.get(&peer).is_none_or(|heard| !heard.near) {
             self.save_heard(peer, true);
         }
-        self.revoke_losses();
+        self.revoke_loss(peer);
+        self.state.replacements.invalidate();
         self.state.dirty.mark_unsettled();
     }
 
     pub(crate) fn disconnect(&mut self, peer: NodeId) {
         self.state.presence.disconnect(peer, self.state.now);
         self.save_heard(peer, false);
+        self.state.replacements.invalidate();
         self.state.dirty.mark_unsettled();
     }
 
@@ -61,13 +63,24 @@ impl Writer<'_> {
         self.state.persisted.set_heard(peer, near, wall, self.step);
     }
 
-    /// On a studio, declares connected peers not lost. Their shards count again once they are audited anew.
-    pub(crate) fn revoke_losses(&mut self) {
-        if self.am_studio() {
-            let lost = self.connected().iter().filter(|peer| self.manifest.is_lost(peer));
-            let found = lost.map(|node| Body::Lost(Lost { node: *node, lost: false })).collect();
-            self.say(found);
+    /// On a studio, declares a peer not lost that has just connected or answered. An open connection is no such proof: it
+    /// outlives a power cut by up to a minute. The peer's shards count again once they are audited anew.
+    pub(crate) fn revoke_loss(&mut self, peer: NodeId) {
+        if self.am_studio() && self.manifest.is_lost(&peer) {
+            self.say(vec![Body::Lost(Lost { node: peer, lost: false })]);
         }
+    }
+
+    pub(crate) fn update_replacements(&mut self) {
+        let version = self.manifest.volumes_version();
+        if self.state.replacements.is_current(version, self.state.now) {
+            return;
+        }
+        let found = self.find_replacements();
+        if found != *self.replacements() {
+            self.state.mark_all();
+        }
+        self.state.replacements.set(found, version, self.state.now);
     }
 
     /// Sends the member list to the gate, if it has changed.

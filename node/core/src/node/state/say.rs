@@ -67,13 +67,14 @@ impl Writer<'_> {
         latest.map_or(Hlc::default(), Hlc::following)
     }
 
-    /// Adds what depends on the author: this process and cut-off vaults to a node record, and to a trash record whose deletions they are.
+    /// Adds what depends on the author: this process, cut-off vaults and neighbours to a node record, and to a trash record whose deletions they are.
     fn introduce(&mut self, mut body: Body) -> Body {
         if let Body::Trash(trash) = &mut body {
             self.manifest.mark_borrowed(trash, self.id());
         }
         let Body::Node(mut info) = body else { return body };
         info.cut_off = self.manifest.cut_off_report(&self.id(), &info.cut_off);
+        info.neighbours = self.current_neighbours();
         let known = self.manifest.get(&Key::Node(self.id())).map_or(Hlc::default(), |entry| entry.hlc);
         let began = known.following().max(self.last_timestamp()).max(Hlc::at(self.now.wall));
         // A twin stays known over a restart.

@@ -79,7 +79,7 @@ fn where_a_friends_drive_is_the_friend_says() {
     ingested(&mut world, 1, 90, 1);
     world.pass(10 * SECOND);
     // All stand at the studio, and their drives are its own and given up.
-    let gather = |n| Body::Seeding(Seeding { node: id(n), at: Some(site("studio")) });
+    let gather = |n| Body::Seeding(Seeding::new(id(n), Some(site("studio"))));
     let given_up = [3, 4].map(|n| world.node(1).give_up_records(&volume(n)));
     world.tell(1, Event::Say([vec![gather(2), gather(3)], given_up.concat()].concat()));
     silence(&mut world, &[90]);

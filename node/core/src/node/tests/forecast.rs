@@ -122,6 +122,7 @@ fn a_newcomer_helps_as_foreseen() {
         media: Media::Nas,
         free: 1 << 40,
         used: 0,
+        also_at: Default::default(),
         domain: None,
         host: None,
         trust_declared: true,

@@ -198,6 +198,7 @@ fn a_new_drive_relieves_a_full_one() {
         media: Media::Hdd,
         free: 1 << 40,
         used: 0,
+        also_at: Default::default(),
         domain: None,
         host: None,
         trust_declared: true,

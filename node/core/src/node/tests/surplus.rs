@@ -198,6 +198,7 @@ pub(super) fn really_safe(world: &World, seed: u8) -> bool {
         media,
         free: 0,
         used: 0,
+        also_at: Default::default(),
         domain: None,
         host: None,
         trust_declared: true,

@@ -30,6 +30,7 @@ impl State {
 
     /// The volumes that a verdict rests on: those that are there, and those that are expected back by the library's grace
     /// times. Who has never answered this node may not exist any more, and a leaving volume that is silent may have been wiped.
+    /// Trust in a silent volume ends when a possible replacement is added.
     pub fn judged(&self) -> Topology {
         // A node that is alone calls nothing safe anyway, and tells how things last stood.
         let (grace, is_alone) = (self.grace(), self.is_alone());
@@ -40,6 +41,7 @@ impl State {
                 && (is_alone || !may_be_gone)
                 && self.counts_within(grace, host)
                 && self.is_there_or_trusted(grace, host, info)
+                && !self.replacements().contains_key(&info.volume)
         })
     }
 

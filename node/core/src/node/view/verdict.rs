@@ -246,6 +246,7 @@ impl State {
                     journeys.insert(Journey::Drive { name: view.name.clone(), to: site.clone() });
                     // There it shares its host's fate no longer, and nothing more comes to it.
                     (view.site, view.host, view.free) = (site, None, 0);
+                    view.also_at.clear();
                 }
             } else if self.manifest().seeding_at(&view.node).is_some()
                 && let Some(member) = self.manifest().members().get(&view.node)
@@ -253,6 +254,7 @@ impl State {
                 journeys
                     .insert(Journey::Computer { name: self.name_of(&view.node), to: member.site.clone() });
                 view.site = member.site.clone();
+                view.also_at.clear();
             }
             view
         });

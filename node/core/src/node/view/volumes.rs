@@ -16,7 +16,7 @@ pub const TRUST_PERIOD_MS: u64 = 180 * 24 * 3_600_000;
 
 /// Nothing new is planned for a node that has been out of reach for so long, milliseconds, where others will do. One that is
 /// only started again is back before.
-const SILENT_AFTER_MS: u64 = 15_000;
+pub(super) const SILENT_AFTER_MS: u64 = 15_000;
 
 impl State {
     /// Whether what `volume` holds counts: its host's counts, and it is there or trusted while it is away. One that is to
@@ -27,7 +27,9 @@ impl State {
 
     fn shards_count(&self, host: &NodeId, info: &VolumeInfo) -> bool {
         let grace = self.care_grace();
-        self.counts_within(grace, host) && self.is_there_or_trusted(grace, host, info)
+        self.counts_within(grace, host)
+            && self.is_there_or_trusted(grace, host, info)
+            && !self.is_being_replaced(&info.volume)
     }
 
     /// Whether `host` finds the volume, or it is trusted while it is away.
@@ -128,8 +130,9 @@ impl State {
             *of_host.entry(host).or_default() += 1;
         }
         let chosen = self.manifest().each_volume().filter(|(host, info)| chosen(host, info));
+        let visited = self.visited_sites();
         let views = chosen.filter_map(|(host, info)| {
-            let view = self.volume_view(host, info)?;
+            let view = self.volume_view(host, info, &visited)?;
             let is_one_of_many = of_host.get(&host).is_some_and(|volumes| *volumes > 1);
             let name = is_one_of_many.then(|| [&view.name, "'s ", info.media.word(), " drive"].concat());
             Some(VolumeView { name: name.unwrap_or(view.name), ..view })
@@ -137,8 +140,13 @@ impl State {
         Topology::new(views)
     }
 
-    /// A volume as planner and evaluator see it, where `host` says so of it.
-    pub(crate) fn volume_view(&self, host: NodeId, info: &VolumeInfo) -> Option<VolumeView> {
+    /// A volume as planner and evaluator see it, where `host` says so of it. `visited` is from [`Self::visited_sites`].
+    pub(crate) fn volume_view(
+        &self,
+        host: NodeId,
+        info: &VolumeInfo,
+        visited: &BTreeMap<NodeId, BTreeSet<Site>>,
+    ) -> Option<VolumeView> {
         let member = self.manifest().members().get(&host)?;
         let takes = self.takes(&info.volume) && info.absent == 0;
         // Then it does not share its host's fate. Only a studio's word tells that it does travel.
@@ -149,6 +157,7 @@ impl State {
             node: host,
             role: member.role,
             site: self.manifest().site_of(info, &host)?,
+            also_at: visited.get(&host).filter(|_| !travels).cloned().unwrap_or_default(),
             media: info.media,
             free: if takes { free_on(info) } else { 0 },
             used: if takes { info.capacity.saturating_sub(free_on(info)) } else { 0 },
@@ -250,6 +259,7 @@ impl State {
             volumes_version: self.manifest().volumes_version(),
             volumes: self.manifest().each_volume().map(status).collect(),
             reserved: self.reserved_bytes().clone(),
+            visited: self.visited_sites(),
         }
     }
 

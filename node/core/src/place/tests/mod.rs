@@ -5,6 +5,7 @@ mod drives;
 mod planner;
 mod risk;
 mod verdict;
+mod visitors;
 
 use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::vocabulary::{Media, Role, Rule, Site};
@@ -32,6 +33,7 @@ pub fn volume(n: u8, at: &str, media: Media, free: u64) -> VolumeView {
         media,
         free,
         used: 0,
+        also_at: Default::default(),
         domain: None,
         host: None,
         trust_declared: false,

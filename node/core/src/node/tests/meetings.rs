@@ -1,0 +1,129 @@
+//! Computers that meet on a local network count as lost together.
+
+use safelight_proto::record::{Explanation, Seeding};
+
+use super::repair::newcomer;
+use super::verdict::verdict;
+use super::*;
+use crate::place::Verdict;
+
+const MINUTE: u64 = 60_000;
+const DESKTOP: u8 = 1;
+const FRIEND: u8 = 2;
+const LAPTOP: u8 = 4;
+
+fn set_neighbours(world: &mut World, a: u8, b: u8, present: bool) {
+    world.tell(a, Event::Neighbour { peer: id(b), present });
+    world.tell(b, Event::Neighbour { peer: id(a), present });
+}
+
+/// The sites that node `n` counts at besides its own, on which all nodes must agree.
+fn visited(world: &World, n: u8) -> Vec<String> {
+    let all = world.node(DESKTOP).visited_sites();
+    assert!(world.running().into_iter().all(|other| world.node(other).visited_sites() == all));
+    all.get(&id(n)).into_iter().flatten().map(Site::to_string).collect()
+}
+
+/// Three sites, and a laptop with volume 5 whose site is called `place`.
+fn with_laptop(place: &str) -> World {
+    let mut world = three_sites();
+    newcomer(&mut world, LAPTOP, 5, Media::Usb, place);
+    let admit = Admit { node: id(LAPTOP), role: Role::Studio, site: site(place) };
+    world.tell(DESKTOP, Event::SayAs(Box::new(key(AUTHORITY)), vec![Body::Admit(admit)]));
+    world.pass(5_000);
+    world
+}
+
+fn explain(world: &mut World, by: u8, n: u8, explanation: Option<Explanation>) {
+    world.tell(by, Event::Say(vec![Body::Seeding(Seeding { node: id(n), at: None, explanation })]));
+    world.pass(2_000);
+}
+
+#[test]
+fn a_layout_that_relied_on_the_laptop_being_elsewhere_is_repaired() {
+    let mut world = with_laptop("home");
+    let Event::Stored { mut bodies, shards, catalog } = stored(80, 1) else { unreachable!() };
+    let Some(Body::Layout(layout)) = bodies.last_mut() else { unreachable!() };
+    layout.volumes = [1, 2, 3, 5].map(volume).into();
+    world.tell(DESKTOP, Event::Stored { bodies, shards, catalog });
+    world.pass(10_000);
+    assert_eq!(verdict(&world, DESKTOP), Verdict::Safe);
+
+    set_neighbours(&mut world, DESKTOP, LAPTOP, true);
+    for n in world.running() {
+        assert_ne!(verdict(&world, n), Verdict::Safe, "one fire takes three of four shards");
+    }
+    world.pass(20_000);
+    assert_eq!(verdict(&world, DESKTOP), Verdict::Safe);
+    assert!(world.disk(FRIEND).len() + world.disk(3).len() >= 2, "the vaults alone have enough");
+}
+
+#[test]
+fn a_laptop_still_counts_at_the_studio_at_night_and_after_a_restart() {
+    let mut world = with_laptop("home");
+    set_neighbours(&mut world, DESKTOP, LAPTOP, true);
+    set_neighbours(&mut world, DESKTOP, LAPTOP, false);
+    for n in [DESKTOP, LAPTOP] {
+        world.part_from_all(n);
+        world.restart(n);
+        world.meet_all(n);
+    }
+    world.pass(16 * MINUTE);
+    assert_eq!(visited(&world, LAPTOP), ["studio"]);
+
+    world.has_slept(31 * 24 * 60 * MINUTE);
+    world.pass(16 * MINUTE);
+    assert!(visited(&world, LAPTOP).is_empty(), "it has stayed away for a month");
+}
+
+#[test]
+fn a_visit_at_the_friends_moves_only_the_laptop_and_ends_by_itself() {
+    let mut world = with_laptop("studio");
+    ingested(&mut world, DESKTOP, 80, 1);
+    world.pass(10_000);
+    set_neighbours(&mut world, DESKTOP, LAPTOP, true);
+    set_neighbours(&mut world, DESKTOP, LAPTOP, false);
+    for is_first_visit in [true, false] {
+        set_neighbours(&mut world, LAPTOP, FRIEND, true);
+        assert_eq!(visited(&world, LAPTOP), ["friend"]);
+        assert!(visited(&world, FRIEND).is_empty(), "the desktop has not seen the friend's NAS");
+        assert_eq!(verdict(&world, DESKTOP), Verdict::Safe);
+        set_neighbours(&mut world, LAPTOP, FRIEND, false);
+        world.pass(16 * MINUTE);
+        assert_eq!(visited(&world, LAPTOP).is_empty(), is_first_visit);
+    }
+}
+
+#[test]
+fn a_nas_that_was_filled_in_the_studio_counts_there_until_it_has_moved() {
+    let mut world = three_sites();
+    set_neighbours(&mut world, DESKTOP, FRIEND, true);
+    explain(&mut world, DESKTOP, FRIEND, None);
+    assert_eq!(visited(&world, FRIEND), ["studio"], "it is still there, whatever the owner says");
+    world.part_from_all(FRIEND);
+    world.pass(16 * MINUTE);
+    assert_eq!(visited(&world, FRIEND), ["studio"], "it may only be switched off");
+    explain(&mut world, DESKTOP, FRIEND, None);
+    assert!(world.node(DESKTOP).meetings().is_empty(), "its own record has not been withdrawn, but is void");
+}
+
+#[test]
+fn only_the_owner_can_call_a_network_a_vpn() {
+    let mut world = three_sites();
+    set_neighbours(&mut world, DESKTOP, FRIEND, true);
+    explain(&mut world, FRIEND, FRIEND, Some(Explanation::Vpn));
+    assert_eq!(visited(&world, FRIEND), ["studio"]);
+    explain(&mut world, DESKTOP, FRIEND, Some(Explanation::Vpn));
+    assert!(visited(&world, FRIEND).is_empty() && visited(&world, DESKTOP).is_empty());
+}
+
+#[test]
+fn the_owners_answer_settles_who_travels() {
+    let mut world = with_laptop("home");
+    set_neighbours(&mut world, DESKTOP, LAPTOP, true);
+    assert_eq!(visited(&world, DESKTOP), ["home"], "either may have been carried");
+    explain(&mut world, DESKTOP, LAPTOP, Some(Explanation::Travels));
+    assert!(visited(&world, DESKTOP).is_empty());
+    assert_eq!(visited(&world, LAPTOP), ["studio"]);
+    assert!(world.node(FRIEND).meetings().iter().all(|meeting| meeting.is_confirmed));
+}

@@ -1,0 +1,140 @@
+//! Observed places: computers that have met on a local network can burn together, whatever their sites are called.
+//!
+//! Each node lists its meetings in its node record (`state/neighbours.rs`), so all nodes come to the same result.
+
+use std::cmp::Ordering;
+use std::collections::{BTreeMap, BTreeSet};
+
+use safelight_proto::id::NodeId;
+use safelight_proto::record::{Explanation, Hlc, Visit};
+use safelight_proto::vocabulary::Site;
+
+use crate::node::state::State;
+
+/// Two computers of different sites that have shared a local network.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Meeting {
+    /// The computer that was away from its own site. If that is unknown, the one that joined the library later.
+    pub visitor: NodeId,
+    pub visitor_site: Site,
+    pub host: NodeId,
+    pub host_site: Site,
+    /// Nothing shows which of the two was away, so each counts at the other's site.
+    pub is_mutual: bool,
+    /// The owner has confirmed that the visitor travels.
+    pub is_confirmed: bool,
+}
+
+/// The strength of the evidence that a computer was the visitor in a meeting.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Travelled {
+    Unknown,
+    /// The other computers of its site did not see the meeting.
+    Inferred,
+    Confirmed,
+}
+
+/// Pairs of nodes that have met, the lower id first.
+type Pairs = BTreeSet<(NodeId, NodeId)>;
+
+fn pair(one: NodeId, other: NodeId) -> (NodeId, NodeId) {
+    (one.min(other), one.max(other))
+}
+
+impl State {
+    /// The meetings that count.
+    pub fn meetings(&self) -> Vec<Meeting> {
+        let pairs = self.pairs_that_met();
+        pairs.iter().filter_map(|(one, other)| self.meeting(*one, *other, &pairs)).collect()
+    }
+
+    /// For each computer that has been seen elsewhere, the other sites that it counts as lost with.
+    pub fn visited_sites(&self) -> BTreeMap<NodeId, BTreeSet<Site>> {
+        let mut visited: BTreeMap<NodeId, BTreeSet<Site>> = BTreeMap::new();
+        for meeting in self.meetings() {
+            visited.entry(meeting.visitor).or_default().insert(meeting.host_site);
+            if meeting.is_mutual {
+                visited.entry(meeting.host).or_default().insert(meeting.visitor_site);
+            }
+        }
+        visited
+    }
+
+    /// Of two nodes, the one that was admitted later.
+    pub fn newer_member(&self, one: NodeId, other: NodeId) -> NodeId {
+        let admitted =
+            |node: NodeId| (self.manifest().members().admission(&node).map(|record| record.hlc), node);
+        if admitted(one) > admitted(other) { one } else { other }
+    }
+
+    /// The latest arrival of either node. Meetings from before it are void.
+    pub(crate) fn last_move(&self, one: &NodeId, other: &NodeId) -> Hlc {
+        self.manifest().arrived_at(one).max(self.manifest().arrived_at(other))
+    }
+
+    /// Either side's record is enough: the other may run an earlier version.
+    fn pairs_that_met(&self) -> Pairs {
+        let manifest = self.manifest();
+        // A computer that is gone for good could never withdraw its meetings.
+        let counts = |node: &NodeId| {
+            self.counts_within(self.grace(), node) && manifest.explanation(node) != Some(Explanation::Vpn)
+        };
+        let mut pairs = Pairs::new();
+        for (observer, _) in manifest.members().iter() {
+            for (other, met) in manifest.node(observer).into_iter().flat_map(|info| &info.neighbours) {
+                let is_current =
+                    met.visit != Visit::Ended && met.after_move >= self.last_move(observer, other);
+                if is_current && counts(observer) && counts(other) {
+                    pairs.insert(pair(*observer, *other));
+                }
+            }
+        }
+        pairs
+    }
+
+    fn meeting(&self, one: NodeId, other: NodeId, pairs: &Pairs) -> Option<Meeting> {
+        let site = |node: NodeId| self.manifest().stands_at(&node);
+        if site(one) == site(other) {
+            return None;
+        }
+        let of_one = self.travelled(one, other, pairs);
+        let of_other = self.travelled(other, one, pairs);
+        let visitor = match of_one.cmp(&of_other) {
+            Ordering::Greater => one,
+            Ordering::Less => other,
+            Ordering::Equal => self.newer_member(one, other),
+        };
+        let host = if visitor == one { other } else { one };
+        Some(Meeting {
+            visitor,
+            visitor_site: site(visitor)?,
+            host,
+            host_site: site(host)?,
+            is_mutual: of_one == of_other,
+            is_confirmed: of_one.max(of_other) == Travelled::Confirmed,
+        })
+    }
+
+    /// Whether `node` met `other` away from its own site. A computer of that site is a witness only if it has met `node`:
+    /// one in a container's network never discovers anybody.
+    fn travelled(&self, node: NodeId, other: NodeId, pairs: &Pairs) -> Travelled {
+        let manifest = self.manifest();
+        if manifest.explanation(&node) == Some(Explanation::Travels) {
+            return Travelled::Confirmed;
+        }
+        let site = manifest.stands_at(&node);
+        let members = manifest.members().iter().map(|(id, _)| *id);
+        let mut witnesses = members
+            .filter(|id| {
+                *id != node && manifest.stands_at(id) == site && self.counts_within(self.grace(), id)
+            })
+            .peekable();
+        let missed_it =
+            |witness| pairs.contains(&pair(witness, node)) && !pairs.contains(&pair(witness, other));
+        if witnesses.peek().is_some() && witnesses.all(missed_it) {
+            Travelled::Inferred
+        } else {
+            Travelled::Unknown
+        }
+    }
+}
