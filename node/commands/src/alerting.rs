@@ -124,7 +124,7 @@ async fn cards(app: &Arc<App>, now: u64) -> Result<Vec<Card>, Failure> {
             Some(files) => files,
             None => files_of(&app.engine, card.shoot_ids(), card.taken_in).await?,
         };
-        judged.insert(card.number, judge(&app.engine, &mut files).await?.may_format);
+        judged.insert(card.number, judge(&app.engine, &mut files).await?.may_format());
     }
     Ok(app.notifier.settle_cards(&judged, now))
 }

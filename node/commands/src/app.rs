@@ -5,6 +5,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use safelight_common::Notice;
 use safelight_core::files::arrivals::Arrivals;
+use safelight_core::safety::Succession;
 use safelight_engine::Engine;
 use safelight_engine::hosting::Hosting;
 use safelight_engine::tending::Tending;
@@ -26,8 +27,7 @@ pub struct App {
     pub(crate) library: Arc<Library>,
     pub(crate) tending: Arc<Tending>,
     pub(crate) hosting: Arc<Hosting>,
-    /// The next steps of a move to a new computer.
-    pub(crate) moving: Mutex<Vec<Notice>>,
+    pub(crate) moving: Mutex<Moves>,
     pub(crate) notifier: Arc<Notifier>,
     pub(crate) people: People,
     /// The verdicts of all shoots.
@@ -37,6 +37,15 @@ pub struct App {
     /// Why the last change of the set-up is not in the journal.
     pub(crate) setup_problem: Mutex<Option<Notice>>,
     pub(crate) web: Arc<dyn WebServer>,
+}
+
+/// The state of a move to or from this computer.
+#[derive(Clone, Default)]
+pub struct Moves {
+    /// The owner's next steps.
+    pub steps: Vec<Notice>,
+    /// The old computers whose drives and buckets have all moved here.
+    pub finishing: Vec<(NodeId, Succession)>,
 }
 
 impl App {

@@ -1,4 +1,4 @@
-//! The verdicts of all shoots, kept up to date: a shoot is judged again when a record bears on one of its rolls, while anything of it
+//! A cache of the state of each shoot's shards. A shoot is evaluated again when a record bears on one of its rolls, while anything of it
 //! is under way, and when a drive comes or goes. None is kept by the clock.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -6,16 +6,16 @@ use std::sync::Arc;
 
 use safelight_common::Notice;
 use safelight_core::manifest::Standing;
-use safelight_core::node::{Finding, Node, VisibleDrives};
-use safelight_core::place::{Exposure, Risks, Topology, Verdict};
+use safelight_core::node::{Node, VisibleDrives};
+use safelight_core::place::{Exposure, Risks, Verdict};
+use safelight_core::safety::{Cause, Computer, Evidence, Shards, Shoot, ShootAssessment};
 use safelight_engine::Engine;
 use safelight_engine::names::{Names, normal_name};
 use safelight_library::browse::index;
-use safelight_library::originals::verdict::{Judge, names_of};
-use safelight_library::pending::is_arriving;
+use safelight_library::originals::evidence::Folders;
 use safelight_library::remedy::cheapest;
 use safelight_library::risk::{self, RiskDoc};
-use safelight_library::shoots::{ShootDoc, ShootView, all_shoots, shoots_among};
+use safelight_library::shoots::{ShootDoc, ShootFigures, ShootView, all_shoots, shoots_among};
 use safelight_proto::id::{RollId, ShootId, VolumeId};
 use safelight_proto::vocabulary::Rule;
 
@@ -41,15 +41,15 @@ struct Basis {
 
 /// One shoot.
 pub struct Row {
-    /// Without its risk, and without a remedy where it lacks room.
-    pub document: Arc<ShootDoc>,
+    pub figures: ShootFigures,
+    pub shards: Shards,
+    /// The last document, with the assessment that it shows. It has no risk, and no remedy where the shoot lacks room.
+    rendered: Option<(ShootAssessment, Arc<ShootDoc>)>,
     /// What its index is called in the cache.
     pub index: Arc<str>,
     pub standing: Standing,
-    /// By its shards alone.
-    was_safe: bool,
-    ids: Vec<ShootId>,
-    rule: Rule,
+    pub ids: BTreeSet<ShootId>,
+    pub rule: Rule,
     /// Its own, and those that they refer to.
     rolls: Vec<RollId>,
     exposure: Exposure,
@@ -168,8 +168,45 @@ impl Board {
         self.rows.values()
     }
 
-    pub fn row(&self, shoot: &ShootView) -> Option<&Row> {
-        self.rows.get(&key_of(shoot))
+    /// The row of `shoot`, and its position among [`Self::rows`].
+    pub fn row(&self, shoot: &ShootView) -> Option<(usize, &Row)> {
+        let key = key_of(shoot);
+        Some((self.rows.range(..&key).count(), self.rows.get(&key)?))
+    }
+
+    /// Completes the evidence with all shoots, in the order of [`Self::rows`].
+    pub fn evidence<'a>(
+        &'a self,
+        names: &Names,
+        drives: &'a VisibleDrives,
+        computer: &'a Computer,
+        folders: &Folders,
+    ) -> Evidence<'a> {
+        let shoots = self.rows().map(|row| {
+            let originals = if row.rule.originals {
+                folders.originals_of(names, &row.ids, row.figures.name.as_deref())
+            } else {
+                Vec::new()
+            };
+            Shoot { ids: &row.ids, rule: row.rule, shards: &row.shards, originals }
+        });
+        Evidence { computer, drives, shoots: shoots.collect() }
+    }
+
+    /// Renders the rows whose assessment has changed. `assessed` is in the order of [`Self::rows`].
+    pub fn render(
+        &mut self,
+        assessed: &[ShootAssessment],
+        document: impl Fn(&Row, &ShootAssessment) -> ShootDoc,
+    ) {
+        for (row, now) in self.rows.values_mut().zip(assessed) {
+            // The words for a fault in the originals name a file, which can change while the fault stays the same.
+            let names_a_file =
+                now.concern().is_some_and(|concern| matches!(concern.cause, Cause::Originals(_)));
+            if names_a_file || row.rendered.as_ref().is_none_or(|(before, _)| before != now) {
+                row.rendered = Some((*now, Arc::new(document(row, now))));
+            }
+        }
     }
 
     /// Bytes of shards on each volume, by the holdings.
@@ -180,15 +217,6 @@ impl Board {
             *sum = sum.saturating_add(*bytes);
         }
         used
-    }
-
-    /// The volumes with shards of a shoot, once for each roll.
-    pub fn holders(&self, row: &Row) -> impl Iterator<Item = VolumeId> {
-        row.rolls
-            .iter()
-            .filter_map(|roll| self.loads.get(roll))
-            .flat_map(|load| &load.held)
-            .map(|(volume, _)| *volume)
     }
 
     /// See [`Manifest::standing`](safelight_core::manifest::Manifest::standing).
@@ -221,14 +249,15 @@ impl Board {
         rows: &[&Row],
     ) -> Vec<Arc<ShootDoc>> {
         let document = |row: &&Row| {
+            let (_, rendered) = row.rendered.as_ref().expect("rows are rendered before they are listed");
             let remedy = match row.lacks_room() {
                 true if rows.len() < self.rows.len() => {
                     remedy(node, engine, sight, row.rule, [*row].into_iter())
                 }
                 true => self.remedies.get(&row.rule).cloned().flatten(),
-                false => return Arc::clone(&row.document),
+                false => return Arc::clone(rendered),
             };
-            Arc::new(ShootDoc { remedy, ..(*row.document).clone() })
+            Arc::new(ShootDoc { remedy, ..(**rendered).clone() })
         };
         rows.iter().map(document).collect()
     }
@@ -261,30 +290,33 @@ fn remedy<'a>(
     rule: Rule,
     rows: impl Iterator<Item = &'a Row>,
 ) -> Option<Notice> {
-    let rolls = rows.flat_map(|row| node.rolls_with_references(&row.ids.iter().copied().collect()));
+    let rolls = rows.flat_map(|row| node.rolls_with_references(&row.ids));
     cheapest(node, engine, sight, &rule, rolls)
 }
 
 impl Row {
     fn of(node: &Node, sight: &VisibleDrives, shoot: &ShootView, is_measured: bool) -> Self {
         let rolls = node.rolls_with_references(&shoot.ids);
-        let found: Finding = node.find(sight, &shoot.rule, shoot.name.as_deref(), &rolls);
-        let (document, lacks_room) = (shoot.document(node, &found, &rolls), found.lacks_room());
+        let shards = Shards::evaluate(node, sight, &shoot.rule, shoot.name.as_deref(), &rolls);
+        let figures = shoot.figures(node, &rolls);
+        let found = shards.finding();
+        let lacks_room = found.lacks_room();
         let is_safe = found.judgement.verdict == Verdict::Safe
             || (found.was_safe
                 && found.judgement.verdict == Verdict::CatchingUp
                 && found.judgement.standing.met());
-        let holds = match is_measured && document.pending_bytes == 0 {
+        let holds = match is_measured && figures.pending_bytes == 0 {
             true if is_safe => Holds::Always,
             true if lacks_room => Holds::UntilRoomChanges,
             _ => Holds::Never { lacks_room },
         };
         Self {
-            document: Arc::new(document),
+            figures,
+            shards,
+            rendered: None,
             index: index::name(shoot).into(),
             standing: node.manifest().standing_of(shoot.rolls.iter()),
-            was_safe: found.was_safe,
-            ids: shoot.ids.iter().copied().collect(),
+            ids: shoot.ids.clone(),
             rule: shoot.rule,
             rolls: rolls.iter().map(|roll| roll.roll).collect(),
             exposure: Exposure::of(&sight.judged, &rolls),
@@ -296,71 +328,12 @@ impl Row {
         matches!(self.holds, Holds::UntilRoomChanges | Holds::Never { lacks_room: true })
     }
 
-    /// Folders change without a record, so their part of the verdict is not kept. Returns whether nobody answers, and the
-    /// shoot was safe when somebody last did.
-    pub fn add_originals(
-        &self,
-        node: &Node,
-        names: &Names,
-        sight: &VisibleDrives,
-        [originals, without_silent]: &[Judge<'_>; 2],
-        document: &mut Arc<ShootDoc>,
-    ) -> bool {
-        let is_whole = document.rule.copies.survives_volumes >= self.rule.copies.into();
-        let all_answer = sight.judged.volumes().iter().all(|view| sight.answering.volume(view.id).is_some());
-        if !self.rule.originals
-            || (is_whole && all_answer)
-            || !node.can_read()
-            || (document.verdict != Verdict::Safe.into() && !self.was_safe)
-        {
-            return self.was_safe;
-        }
-        let shoot = Arc::make_mut(document);
-        let names = names_of(names, self.ids.iter().copied(), shoot.name.as_deref());
-        let rolls = || node.rolls_with_references(&self.ids.iter().copied().collect());
-        shoot.safe_without_silent &= all_answer
-            || without_silent.count(&names, &self.rule, rolls).is_ok()
-            || node.completes_originals(&sight.answering, &self.rule.whole(), &rolls());
-        if is_whole {
-            return self.was_safe;
-        }
-        let counted = originals.count(&names, &self.rule, rolls);
-        let was_safe = self.was_safe && counted.is_ok();
-        match counted {
-            // What its shards lack comes first.
-            _ if shoot.verdict >= Verdict::AtRisk.into() => {}
-            Ok(files) => shoot.files_without_original = Some(shoot.files.saturating_sub(files)),
-            Err(lack) => {
-                shoot.remedy = (!is_arriving(node, self.rolls.iter().copied())).then_some(lack.remedy);
-                shoot.verdict =
-                    if shoot.remedy.is_some() { Verdict::AtRisk } else { Verdict::CatchingUp }.into();
-                (shoot.reason, shoot.rule.copies.met, shoot.safe_without_silent) =
-                    (Some(lack.reason), false, false);
-            }
-        }
-        was_safe
-    }
-
-    /// Whether its originals are no copy beside these drives, and the shards there do not make up for that.
-    pub fn lacks_originals(
-        &self,
-        node: &Node,
-        names: &Names,
-        (drives, originals): &(&Topology, Judge<'_>),
-    ) -> bool {
-        let names = names_of(names, self.ids.iter().copied(), self.document.name.as_deref());
-        let rolls = || node.rolls_with_references(&self.ids.iter().copied().collect());
-        self.rule.originals
-            && originals.count(&names, &self.rule, rolls).is_err()
-            && !node.completes_originals(drives, &self.rule.whole(), &rolls())
-    }
-
     /// Its own rolls, if anything of them is on its way.
     pub fn moving_rolls(&self, node: &Node) -> Vec<RollId> {
         let rolls = self
             .ids
             .iter()
-            .filter(|_| self.document.pending_bytes > 0)
+            .filter(|_| self.figures.pending_bytes > 0)
             .flat_map(|id| node.manifest().rolls_of(*id));
         rolls.filter(|roll| node.manifest().is_shown(roll)).map(|roll| roll.roll).collect()
     }
@@ -375,7 +348,20 @@ impl Board {
         // Sizes may be measured between the two.
         let told = |board: &Self| {
             Vec::from_iter(board.rows().map(|row| {
-                (ShootDoc { bytes: 0, name: None, reason: None, ..(*row.document).clone() }, row.standing)
+                let found = row.shards.finding();
+                let judgement = &found.judgement;
+                let standing = &judgement.standing;
+                (
+                    ShootFigures { bytes: 0, name: None, ..row.figures.clone() },
+                    (
+                        judgement.verdict,
+                        judgement.remedy.clone(),
+                        found.readable_now,
+                        found.safe_without_silent,
+                    ),
+                    (standing.copies, standing.media, standing.offsite, standing.sites.clone()),
+                    row.standing,
+                )
             }))
         };
         let is_renamed = self.basis.as_ref().is_some_and(|basis| basis.renames != names.version());

@@ -135,7 +135,8 @@ async fn refuse(
     let refusal =
         |roll: &Roll| [trash_whole_roll(roll.roll), Body::Packed(Packed { roll: roll.roll, stands: false })];
     let records = found.rolls.iter().flat_map(refusal).collect();
-    let document = delete::discard(engine, found, records, (line.files, line.bytes)).await?;
+    let clearance = delete::clear_deletion(engine).await?;
+    let document = delete::discard(engine, clearance, found, records, (line.files, line.bytes)).await?;
     // Where its name cannot be read, its id brings it back.
     let shoot = document.shoot.or_else(|| Some(short(&line.id)));
     Ok(Outcome::done(DeletionDoc { shoot, taken_in_by: Some(line.taken_in_by), ..document }))

@@ -19,6 +19,7 @@ pub mod cards;
 mod command;
 pub mod config;
 mod departure;
+mod departure_check;
 pub mod doctor;
 pub mod eject;
 pub mod exclude;

@@ -20,7 +20,7 @@ use safelight_library::restore::{Restore, Selection, restore};
 use crate::action::Action;
 use crate::app::App;
 use crate::recover::job::{Request, forget_result};
-use crate::status::with_other_risks;
+use crate::status;
 use crate::trash::doubles;
 
 const DELETED_ELSEWHERE: &str = "some of these files were deleted on another computer, and are in the trash. To keep them, take them in again";
@@ -105,8 +105,7 @@ impl Action for Drill {
         let _busy = app.engine.scrubs.busy();
         let without = sites(&[self.without])?.remove(0);
         let terms = DrillOptions { without, extent: self.extent, most_bytes: None, polite: false };
-        let mut document = rehearse(&app.engine, terms, reporter).await?;
-        document.verdict = with_other_risks(app, document.verdict).await?;
-        Ok(Outcome::judged(document.passed, document))
+        let result = rehearse(&app.engine, terms, reporter).await?;
+        Ok(Outcome::judged(result.passed, DrillDoc { result, verdict: status::verdict(app).await? }))
     }
 }

@@ -17,7 +17,6 @@ use serde::{Deserialize, Serialize};
 use crate::action::Action;
 use crate::app::App;
 use crate::overview::document::StatusDoc;
-use crate::overview::elsewhere::backlogs;
 use crate::overview::nodes::{NodeDoc, NodeState};
 use crate::status::{Shoots, snapshot};
 use crate::takeover::others::recall_stale;
@@ -40,12 +39,12 @@ impl Action for DeclareLost {
         if found.is_empty() {
             return Err(LostError::ItIsThisOne.into());
         }
-        let StatusDoc { nodes, buckets, .. } = snapshot(app, Shoots::None).await?;
+        let StatusDoc { nodes, buckets, not_backed_up_elsewhere: backlogs, .. } =
+            snapshot(app, Shoots::None).await?;
         let is_found = |node: &NodeDoc| found.iter().any(|id| id.to_string() == node.id);
         if let Some(online) = nodes.iter().find(|node| node.state == NodeState::Online && is_found(node)) {
             return Err(LostError::IsOnline { name: online.name.clone() }.into());
         }
-        let backlogs = app.engine.core.ask(backlogs).await?;
         let bodies = found.iter().map(|node| Body::Lost(Lost { node: *node, lost: true })).collect();
         app.engine.core.settle(Event::Say(bodies)).await?;
         for backlog in backlogs.iter().filter(|backlog| found.iter().any(|id| id.to_string() == backlog.node))

@@ -12,6 +12,7 @@ use safelight_common::{
     DEFAULT_TIMEOUT, Failure, Notice, Reporter, Signal, Step, blocking, notice, timing, wall_millis,
 };
 use safelight_core::node::Condition;
+use safelight_core::safety::Succession;
 use safelight_drive::FsVolume;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::checkout::folder::Folder;
@@ -25,10 +26,10 @@ use safelight_proto::record::Leaver;
 use safelight_store::Store;
 
 use crate::action::Action;
-use crate::app::App;
+use crate::app::{App, Moves};
 use crate::bucket::add::BucketAdd;
 use crate::departure::say_retired;
-use crate::status::MAY_WIPE;
+use crate::overview::moves::folders_not_moved;
 use crate::takeover::folders::{FormerFolder, on_its_drive};
 use crate::takeover::handover::{self, Handover, heir, movable};
 use crate::takeover::others::Other;
@@ -54,19 +55,19 @@ impl Worker for Mover {
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
-        let mut steps = Vec::from_iter(self.on_the_old().await?);
+        let mut moves = Moves { steps: Vec::from_iter(self.on_the_old().await?), finishing: Vec::new() };
         for old in self.predecessors().await? {
-            let moved = Box::pin(self.on_the_new(old)).await;
-            steps.extend(moved.unwrap_or_else(|failure| {
-                vec![notice!(
+            if let Err(failure) = Box::pin(self.on_the_new(old, &mut moves)).await {
+                moves.steps.push(notice!(
                     "moving",
                     "The move from your old computer is held up, so keep that: {}",
                     failure.message
-                )]
-            }));
+                ));
+            }
         }
-        let next = Next::unless(steps.is_empty());
-        *self.app.moving.lock() = steps;
+        let is_done = |(_, moved): &(_, Succession)| moved.has_last_changes && moved.has_all_folders;
+        let next = Next::unless(moves.steps.is_empty() && moves.finishing.iter().all(is_done));
+        *self.app.moving.lock() = moves;
         Ok(next)
     }
 
@@ -130,7 +131,11 @@ impl Mover {
         Ok(Other::all(engine).await?.into_iter().filter(|other| ids.contains(&other.studio)).collect())
     }
 
-    async fn on_the_new(&mut self, Other { studio, parts, .. }: Other) -> Result<Vec<Notice>, Failure> {
+    async fn on_the_new(
+        &mut self,
+        Other { studio, parts, .. }: Other,
+        moves: &mut Moves,
+    ) -> Result<(), Failure> {
         let (app, (reporter, _reports)) = (Arc::clone(&self.app), Reporter::new(DEFAULT_TIMEOUT));
         let (name, is_near, movable) = app
             .engine
@@ -141,43 +146,32 @@ impl Mover {
         let Some(given) = parts.get::<Handover>(handover::KEY).filter(|given| given.heir == app.engine.me.0)
         else {
             let step = Step::HandOver { node: name }.there();
-            return Ok(Vec::from_iter(is_near.then(|| {
+            moves.steps.extend(is_near.then(|| {
                 notice!(
                     "moving",
                     "To finish the move, open Safelight on {} and confirm it there: {}",
                     old,
                     step
                 )
-            })));
+            }));
+            return Ok(());
         };
-        let mut steps = Vec::new();
         for (volume, bucket) in &movable {
-            steps.push(match bucket {
+            moves.steps.push(match bucket {
                 Some(address) => self.take_bucket(&given, address, &reporter).await,
                 None => take_drive(&app, &given, *volume, &reporter).await?,
             });
         }
-        if movable.is_empty() && !catch_up(&app, studio, &reporter).await? {
-            steps.push(notice!(
-                "moving",
-                "Leave {} on, and do not wipe it yet: not all of its work is elsewhere. Its overview tells more",
-                old
-            ));
+        let has_last_changes = movable.is_empty() && catch_up(&app, studio, &reporter).await?;
+        let has_all_folders = take_folders(&app, &reporter).await?;
+        if movable.is_empty() {
+            let succession =
+                Succession { has_last_changes, has_all_folders, old_has_guests: given.has_guests };
+            moves.finishing.push((studio, succession));
+        } else if !has_all_folders {
+            moves.steps.push(folders_not_moved(&old));
         }
-        if !take_folders(&app, &reporter).await? {
-            steps.push(notice!(
-                "moving",
-                "Do not wipe {} yet. Plug your photo drives in here, and fetch your other folders: {}",
-                old,
-                Step::FetchFolders
-            ));
-        }
-        if steps.is_empty() && is_near && given.has_guests {
-            steps.push(notice!("moving", "Your photos have left {}, but it kept backups for others. Wipe it only once it lists none of them: {}", old, Step::Guests.there()));
-        } else if steps.is_empty() && is_near {
-            steps.push(notice!("You may wipe {} now: all that Safelight protected there is here, too. Its other files, and those that you left out, are not", old).coded(MAY_WIPE));
-        }
-        Ok(steps)
+        Ok(())
     }
 
     async fn take_bucket(&mut self, given: &Handover, address: &str, reporter: &Reporter) -> Notice {
@@ -258,11 +252,8 @@ async fn take_folders(app: &Arc<App>, reporter: &Reporter) -> Result<bool, Failu
     let mut is_whole = true;
     for former in FormerFolder::all(&app.engine.store) {
         if let Some(here) = former.here(&app.engine.store) {
-            is_whole &= Folder::at(&app.library, &here)
-                .with(Folder::census)
-                .await?
-                .values()
-                .all(|share| share.missing == 0);
+            let folder = Folder::at(&app.library, &here);
+            is_whole &= folder.with(move |folder| former.has_arrived_in(folder)).await?;
             continue;
         }
         is_whole = false;

@@ -19,7 +19,9 @@ use crate::alerts::notifier::Notifier;
 use crate::app::App;
 use crate::serving::setup::Protection;
 use crate::web_server::WebServer;
-use crate::{alerting, backlog_report, departure, lockout, moving, recover, takeover, thin, trash, working};
+use crate::{
+    alerting, backlog_report, departure_check, lockout, moving, recover, takeover, thin, trash, working,
+};
 
 /// A node that runs, with all its layers.
 pub struct RunningApp {
@@ -73,7 +75,7 @@ impl RunningApp {
         workers::spawn(&mut running.tasks, &app.library);
         let tasks = &mut running.tasks;
         tasks.start(alerting::Alerts::new(&app));
-        tasks.start(departure::Departure::new(&app.library));
+        tasks.start(departure_check::Departure::new(&app));
         // A vault reads neither catalogs nor the journal.
         if running.engine.has_reading_key() {
             tasks.start(backlog_report::BacklogReport::new(&app.library));

@@ -52,6 +52,9 @@ pub mod event;
 
 pub mod node;
 
+// The one assessment of what is safe, and the clearance of destructive actions.
+pub mod safety;
+
 /// A simulated cluster in virtual time, for tests, benchmarks and simulations.
 #[cfg(any(test, feature = "testing"))]
 pub mod world;

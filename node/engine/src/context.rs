@@ -8,6 +8,7 @@ use std::time::Duration;
 use parking_lot::{Mutex, RwLock};
 use safelight_bucket::{Bucket, BucketError};
 use safelight_common::{Gate, Notice, Period, Signal};
+use safelight_core::safety;
 use safelight_core::seal::ReadingKey;
 use safelight_drive::FsVolume;
 use safelight_drive::volumes::Volumes;
@@ -147,6 +148,14 @@ impl Tended {
 }
 
 impl Engine {
+    /// The evidence that every assessment and every clearance needs.
+    pub fn health(&self) -> safety::Health {
+        safety::Health {
+            has_stopped_worker: self.workers.has_stopped(),
+            cannot_write: self.core.is_held_up(),
+        }
+    }
+
     /// Whether this node can open photos, as only a studio can.
     pub fn has_reading_key(&self) -> bool {
         self.reading_key.is_some()

@@ -1,15 +1,17 @@
 //! The disk that the node's home is on. A node refuses what makes its home grow long before that disk is full, so that it
 //! can always write down the little that reading and recovering take.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use safelight_common::notice::public;
 use safelight_common::units::bytes;
 use safelight_common::{Explain, Failure, Notice, Step, notice};
 use safelight_drive::DriveError;
+use safelight_drive::volumes::mounts::drive_of;
 use safelight_platform::device::Space;
 use safelight_platform::fs::reserve::Reserve;
+use safelight_platform::path::real;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -25,6 +27,7 @@ const FULL_PART: u64 = 2 * LOW_PART;
 #[derive(Debug)]
 pub struct HomeDisk {
     home: PathBuf,
+    mount: PathBuf,
     pub(crate) reserve: Arc<Reserve>,
 }
 
@@ -32,7 +35,13 @@ impl HomeDisk {
     /// The disk of `home`, with the room that is kept there.
     pub fn new(home: PathBuf, reserve: Arc<Reserve>) -> Self {
         // A person may stand in another folder than the node.
-        Self { home: std::path::absolute(&home).unwrap_or(home), reserve }
+        let home = std::path::absolute(&home).unwrap_or(home);
+        Self { mount: drive_of(&real(&home)).to_owned(), home, reserve }
+    }
+
+    /// The mount point of the disk.
+    pub fn mount(&self) -> &Path {
+        &self.mount
     }
 
     /// How it stands; nothing when it does not say. `held_up`: something could not be written down.
@@ -59,7 +68,7 @@ impl HomeDisk {
     }
 }
 
-fn describe(home: &std::path::Path, space: Space, held_up: bool) -> HomeDoc {
+fn describe(home: &Path, space: Space, held_up: bool) -> HomeDoc {
     let low = LOW.min(space.total / LOW_PART);
     let state = match space.free {
         _ if held_up => HomeState::HeldUp,

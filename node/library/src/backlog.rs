@@ -8,7 +8,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use safelight_common::{Notice, Signal, Verdict, blocking};
+use safelight_common::{Notice, Signal, blocking};
+use safelight_core::safety::Unstored;
 use safelight_engine::names::normal_name;
 use safelight_engine::settings::working_folder;
 use safelight_store::db::backlog::{Gap, Inlet};
@@ -67,12 +68,8 @@ pub struct GapDoc {
 }
 
 impl BacklogDoc {
-    pub fn verdict(&self) -> Verdict {
-        match self.files {
-            0 => Verdict::Safe,
-            files if files == self.under_way => Verdict::CatchingUp,
-            _ => Verdict::AtRisk,
-        }
+    pub fn unstored(&self) -> Unstored {
+        Unstored { files: self.files, under_way: self.under_way }
     }
 }
 

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use safelight_common::{Failure, Reporter, Verdict};
+use safelight_common::{Failure, Reporter};
 use safelight_core::node::Node;
+use safelight_core::place::Verdict;
+use safelight_core::safety::find_pages;
+use safelight_engine::Engine;
 use safelight_proto::id::RollId;
-use safelight_proto::journal::{HISTORY_SHOOT, SETUP_SHOOT};
 use safelight_store::Store;
 
 use crate::context::Library;
@@ -18,36 +20,33 @@ const GLANCE: Duration = Duration::from_millis(50);
 /// Of each folder, so many of the latest moments count in the verdict. Earlier ones are told of with the rest of the journal.
 const JUDGED_MOMENTS: usize = 64;
 
-/// How well the pages of the journal that `count` meet the library's rule. Those that are lost for good are written anew.
-pub fn verdict_of_pages(node: &Node, counts: impl Fn(&RollId) -> bool) -> Verdict {
-    let mut rolls = node.rolls_with_references(&[HISTORY_SHOOT, SETUP_SHOOT].into());
-    rolls.retain(|roll| counts(&roll.roll) && !node.is_beyond_repair(&roll.roll));
-    if rolls.is_empty() {
-        return Verdict::Safe;
-    }
-    node.find(&node.visible_drives(), &node.manifest().rule(None), None, &node.assuming_audits_pass(rolls))
-        .judgement
-        .verdict
-        .into()
-}
-
-/// Whether changes of this computer's folders are not written yet, or on their way to other places.
-pub async fn are_under_way(library: &Library) -> Result<bool, Failure> {
-    let (engine, me) = (&library.engine, library.engine.me);
-    if with_store(engine, Store::has_unpublished).await? {
-        return Ok(true);
-    }
+/// The rolls with the latest snapshots of this computer's folders.
+pub async fn recent_pages(engine: &Engine) -> Result<BTreeSet<RollId>, Failure> {
+    let me = engine.me;
     let pages = with_store(engine, move |store| {
         let mut pages = BTreeSet::new();
         for history in store.histories(|history| history.studio == me && history.subject.is_folder(), 0)? {
             pages.extend(store.pages_of(history.id, JUDGED_MOMENTS)?);
         }
         Ok(pages)
-    })
-    .await?;
+    });
+    Ok(pages.await?)
+}
+
+/// Whether some of the `chosen` pages of the journal are still on their way to other places.
+pub fn are_spreading(node: &Node, chosen: impl Fn(&RollId) -> bool) -> bool {
+    find_pages(node, chosen).is_some_and(|found| found.judgement.verdict == Verdict::CatchingUp)
+}
+
+/// Whether changes of this computer's folders are not written yet, or on their way to other places.
+async fn are_under_way(library: &Library) -> Result<bool, Failure> {
+    let engine = &library.engine;
+    if with_store(engine, Store::has_unpublished).await? {
+        return Ok(true);
+    }
+    let pages = recent_pages(engine).await?;
     Ok(!pages.is_empty()
-        && engine.core.ask(move |node| verdict_of_pages(node, |roll| pages.contains(roll))).await?
-            == Verdict::CatchingUp)
+        && engine.core.ask(move |node| are_spreading(node, |roll| pages.contains(roll))).await?)
 }
 
 /// Waits until the journal has what was recorded, or cannot take it.

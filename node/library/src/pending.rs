@@ -25,16 +25,6 @@ pub fn pending_bytes(
     left
 }
 
-/// Whether waiting helps any of `rolls`: shards of it are on their way, and none of its drives has to be plugged in first.
-pub fn is_arriving(node: &Node, rolls: impl IntoIterator<Item = RollId>) -> bool {
-    let manifest = node.manifest();
-    let is_there = |volume| manifest.volume(volume).is_some_and(|(_, info)| info.absent == 0);
-    let has_its_drives = |roll: &RollId| {
-        manifest.laid_out(roll).is_some_and(|(layout, _)| layout.volumes.iter().all(is_there))
-    };
-    !node.pending(rolls.into_iter().filter(has_its_drives)).is_empty()
-}
-
 /// The bytes that went to each node of shards which it still waits for, by roll.
 pub(crate) fn sent_in_part(node: &Node, sent: &BTreeMap<NodeId, Sent>) -> BTreeMap<(NodeId, RollId), u64> {
     let mut parts = BTreeMap::new();

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use safelight_common::{Failure, Notice, Reporter, Verdict, blocking};
 use safelight_core::event::Event;
 use safelight_core::manifest::Manifest;
-use safelight_core::node::{Finding, Node, VisibleDrives};
-use safelight_core::place::{RollView, library_verdict};
+use safelight_core::node::Node;
+use safelight_core::place::RollView;
 use safelight_engine::Engine;
 use safelight_engine::names::{Names, Renamed, normal_name};
 use safelight_engine::resolve::NameError;
@@ -19,7 +19,6 @@ use safelight_store::StoreError;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::remedy::advise;
 use crate::risk::RiskDoc;
 use crate::spelling::{contains_loosely, is_same};
 
@@ -66,6 +65,17 @@ pub struct ShootDoc {
     /// The chance that any of it is lost within a year, if all stays as it is; null where it cannot be read now.
     #[serde(default)]
     pub risk: Option<RiskDoc>,
+}
+
+/// The fields of a [`ShootDoc`] that do not depend on an assessment.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ShootFigures {
+    pub id: String,
+    pub name: Option<String>,
+    pub files: u64,
+    pub bytes: u64,
+    pub stored_bytes: u64,
+    pub pending_bytes: u64,
 }
 
 /// The clauses of a rule and whether each holds.
@@ -258,47 +268,15 @@ impl ShootView {
         all.saturating_sub(self.hidden_bytes)
     }
 
-    /// What a person here is told of it.
-    pub fn find(&self, node: &Node, sight: &VisibleDrives) -> Finding {
-        node.find(sight, &self.rule, self.name.as_deref(), &node.rolls_with_references(&self.ids))
-    }
-
-    /// What `status` says of it, where `rolls` are its own and all they refer to, and that was `found` of them. Its risk depends on
-    /// the rest of the library, and is left out.
-    pub fn document(&self, node: &Node, found: &Finding, rolls: &[RollView]) -> ShootDoc {
-        let judgement = &found.judgement;
-        let standing = &judgement.standing;
-        ShootDoc {
+    /// Its figures, where `rolls` are its own and all that they refer to.
+    pub fn figures(&self, node: &Node, rolls: &[RollView]) -> ShootFigures {
+        ShootFigures {
             id: self.ids.first().map(ToString::to_string).unwrap_or_default(),
             name: self.name.clone(),
             files: self.files(),
             bytes: self.bytes(),
             stored_bytes: self.stored_bytes(node) + self.inherited_bytes(node),
-            verdict: judgement.verdict.into(),
-            rule: ClausesDoc {
-                copies: CopiesDoc {
-                    met: standing.copies.met,
-                    survives_volumes: standing.copies.survives_volumes.into(),
-                },
-                media: ClauseDoc { met: standing.media },
-                offsite: ClauseDoc { met: standing.offsite },
-            },
-            sites: standing
-                .sites
-                .iter()
-                .map(|(site, survives)| SurvivalDoc {
-                    site: site.name().to_owned(),
-                    survives: *survives && found.readable_now,
-                })
-                .collect(),
-            eta_seconds: None,
-            files_without_original: None,
             pending_bytes: node.pending(rolls.iter().map(|roll| roll.roll)).values().sum(),
-            reason: Some(judgement.reason.clone()).filter(|reason| !reason.is_empty()),
-            remedy: judgement.remedy.as_ref().map(advise),
-            readable_now: found.readable_now,
-            safe_without_silent: found.safe_without_silent,
-            risk: None,
         }
     }
 
@@ -354,14 +332,6 @@ pub fn report_guess(shoot: &ShootView, typed: &str, reporter: &Reporter) {
 pub fn title(shoot: &ShootView) -> String {
     let id = || shoot.ids.first().map_or_else(String::new, |id| id.short());
     shoot.name.clone().unwrap_or_else(|| format!("shoot {}", id()))
-}
-
-/// The library's verdict alone.
-pub fn overall_verdict(node: &Node, names: &Names) -> Verdict {
-    let sight = node.visible_drives();
-    let verdicts =
-        all_shoots(node, names).into_iter().map(|shoot| shoot.find(node, &sight).judgement.verdict);
-    library_verdict(verdicts).into()
 }
 
 /// Puts the names that the journal's index has to work, and gives those that are news.

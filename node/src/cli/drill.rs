@@ -45,7 +45,7 @@ impl DrillArgs {
 const MAX_TOLD: usize = 50;
 
 /// Whether everything came back, what did not, and whether the photos are safe.
-pub(super) fn page(document: &DrillDoc) -> String {
+pub(super) fn page(DrillDoc { result: document, verdict }: &DrillDoc) -> String {
     let without = plain(&document.without);
     if document.passed {
         let tested = amount(document.files_tested, document.files);
@@ -65,9 +65,9 @@ pub(super) fn page(document: &DrillDoc) -> String {
     let lines = failures(&document.failed);
     lines.iter().take(MAX_TOLD).for_each(|line| text.push_str(&format!("  {line}\n")));
     text.extend(untold(lines.len(), MAX_TOLD));
-    text.push_str(match document.verdict {
+    text.push_str(match *verdict {
         // The verdict goes by records, and the drill has just tried them.
-        Verdict::Safe => {
+        Verdict::Safe { .. } => {
             "Keep your originals until a drill passes.\nNext: turn on or plug in what is away, then safelight verify, then this drill again\n"
         }
         verdict => safety(verdict),
@@ -169,10 +169,15 @@ fn amount(some: u64, all: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use safelight_library::drill::document::DrillResult;
     use safelight_library::restore::document::SourceDoc;
 
-    fn document() -> DrillDoc {
-        DrillDoc {
+    fn shown(result: DrillResult, verdict: &str) -> String {
+        page(&DrillDoc { result, verdict: serde_json::from_value(verdict.into()).expect("a verdict") })
+    }
+
+    fn document() -> DrillResult {
+        DrillResult {
             without: "studio".into(),
             files_tested: 100,
             files_passed: 100,
@@ -185,18 +190,17 @@ mod tests {
                 SourceDoc { site: "cloud".into(), bytes: 1 },
                 SourceDoc { site: "friend".into(), bytes: 2 },
             ],
-            verdict: Verdict::Safe,
             seconds: 3.0,
         }
     }
 
     #[test]
     fn what_passed_is_one_sentence() {
-        let text = page(&document());
+        let text = shown(document(), "safe");
         let first =
             "Without studio: 100 of 2,412 files came back, every byte right (3.2 GB), from cloud and friend.";
         assert_eq!(text.lines().next(), Some(first));
-        let all = page(&DrillDoc { files_tested: 2_412, all: true, ..document() });
+        let all = shown(DrillResult { files_tested: 2_412, all: true, ..document() }, "safe");
         assert!(all.starts_with("Without studio: all 2,412 files came back"), "{all}");
     }
 
@@ -215,14 +219,14 @@ mod tests {
             error: "friend is away".into(),
             ..DrillFailureDoc::default()
         };
-        let text = page(&DrillDoc { passed: false, failed: vec![shard.clone()], ..document() });
+        let text = shown(DrillResult { passed: false, failed: vec![shard.clone()], ..document() }, "safe");
         assert!(text.contains("FAILED. 100 of the 100 files tested came back"), "{text}");
         assert!(text.contains("piece 2 of 5b5b5b5b on nas\u{fffd} (friend): it was damaged"), "{text}");
         assert!(text.contains("Keep your originals") && !text.contains("are safe"), "{text}");
         let away = DrillFailureDoc { path: Some("Smith/b.CR3".into()), ..file.clone() };
         let late = DrillFailureDoc { error: "another".into(), ..file.clone() };
         let failed = [vec![shard; 60], vec![file, away, late]].concat();
-        let text = page(&DrillDoc { passed: false, failed, verdict: Verdict::AtRisk, ..document() });
+        let text = shown(DrillResult { passed: false, failed, ..document() }, "at-risk");
         for words in ["and 12 more", "AT RISK"] {
             assert!(text.contains(words), "no '{words}' in {text}");
         }

@@ -36,7 +36,7 @@ pub(super) fn page(document: &LostDoc) -> String {
     let names: Vec<_> =
         document.lost.iter().map(|node| format!("{} ({})", plain(&node.name), plain(&node.site))).collect();
     let verdict = match document.verdict {
-        Verdict::Safe => "Everything is safe without it.",
+        Verdict::Safe { .. } => "Everything is safe without it.",
         Verdict::CatchingUp => {
             "What was there is being copied again to other places.\nNext: safelight status"
         }

@@ -79,8 +79,7 @@ const MAX_TOLD: usize = 20;
 /// The verdict first, then what it takes, then what is weaker meanwhile and afterwards.
 pub(super) fn page(document: &PlanDoc) -> String {
     let mut text = format!("{}\nNothing was changed.\n", sentence(document));
-    let short: Vec<&PlanShootDoc> =
-        document.shoots.iter().filter(|shoot| shoot.after != Verdict::Safe).collect();
+    let short: Vec<&PlanShootDoc> = document.shoots.iter().filter(|shoot| !shoot.after.is_safe()).collect();
     for shoot in short.iter().take(MAX_TOLD) {
         let name = name_or_sealed(shoot.name.as_deref());
         text += &format!("  {name}: {}\n", change(shoot.before, shoot.after));
@@ -116,7 +115,7 @@ fn sentence(document: &PlanDoc) -> String {
         _ => "retire",
     };
     let shoots = document.shoots.len() as u64;
-    let safe = document.shoots.iter().filter(|shoot| shoot.after == Verdict::Safe).count() as u64;
+    let safe = document.shoots.iter().filter(|shoot| shoot.after.is_safe()).count() as u64;
     let outcome = match (shoots, shoots - safe) {
         (0, _) => "no photos are affected".to_owned(),
         (1, 0) => "your shoot ends up safe".to_owned(),
@@ -200,7 +199,7 @@ fn on_the_way(lowest: &LowestDoc) -> String {
 
 fn healing(after: Verdict, unhealable: &[UnhealableDoc]) -> String {
     match (unhealable.is_empty(), after) {
-        (true, Verdict::Safe) => {
+        (true, Verdict::Safe { .. }) => {
             return "Afterwards there is room to make up for the loss of any one place or drive.\n".into();
         }
         (true, _) => return "What is not safe then has nothing to spare for a further loss.\n".into(),

@@ -176,7 +176,7 @@ fn next(document: &RemovalDoc) -> String {
         return String::new();
     }
     let safety = match document.verdict {
-        Verdict::Safe => return "Everything is safe without it.\n".to_owned(),
+        Verdict::Safe { .. } => return "Everything is safe without it.\n".to_owned(),
         Verdict::CatchingUp => "All photos can be read, and are being copied to other drives.",
         Verdict::AtRisk => "Not everything is protected at present.",
         Verdict::Lost => "Some photos are on no other known drive.",

@@ -51,7 +51,7 @@ pub(super) fn page(document: &ShootsDoc) -> String {
 
 pub(super) fn verdict_words(verdict: Verdict) -> &'static str {
     match verdict {
-        Verdict::Safe => "safe",
+        Verdict::Safe { .. } => "safe",
         Verdict::CatchingUp => "being copied",
         Verdict::AtRisk => "AT RISK",
         Verdict::Lost => "LOST",

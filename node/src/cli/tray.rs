@@ -250,10 +250,10 @@ fn ask_node(global: &GlobalArgs) -> Option<Look> {
 fn look_of(status: &Value) -> Option<Look> {
     let verdict = Verdict::deserialize(&status["verdict"]).ok()?;
     let mark = match verdict {
-        Verdict::Safe | Verdict::CatchingUp if !status["paused"].is_null() => return Some(PAUSED),
+        Verdict::Safe { .. } | Verdict::CatchingUp if !status["paused"].is_null() => return Some(PAUSED),
         // Right after the set-up, a green tick would pass for a backup of all photos on this computer.
-        Verdict::Safe if status["shoots"][0].is_null() => return Some(NO_PHOTOS),
-        Verdict::Safe => Mark::Good,
+        Verdict::Safe { .. } if status["shoots"][0].is_null() => return Some(NO_PHOTOS),
+        Verdict::Safe { .. } => Mark::Good,
         Verdict::CatchingUp => Mark::Busy,
         Verdict::AtRisk => Mark::Warning,
         Verdict::Lost => Mark::Bad,

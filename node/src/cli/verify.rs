@@ -60,7 +60,7 @@ pub(super) fn page(document: &VerifyDoc) -> String {
         text.push_str(&format!("{} still to be repaired{awaited}\n", pieces(document.missing)));
     }
     text.push_str(match document.verdict {
-        Verdict::Safe if !document.unverified.is_empty() => {
+        Verdict::Safe { .. } if !document.unverified.is_empty() => {
             "Your photos count as safe, but that may rest on what was NOT checked.\nNext: safelight volumes\n"
         }
         verdict => safety(verdict),
@@ -74,7 +74,7 @@ pub(super) fn page(document: &VerifyDoc) -> String {
 /// Whether the photos are safe.
 pub(super) fn safety(verdict: Verdict) -> &'static str {
     match verdict {
-        Verdict::Safe => "All your photos are safe.\n",
+        Verdict::Safe { .. } => "All your photos are safe.\n",
         Verdict::CatchingUp => {
             "All photos can be read, and repairs go on by themselves.\nNext: safelight status\n"
         }
@@ -98,7 +98,7 @@ mod tests {
             missing: 0,
             awaited: vec![],
             unverified: vec![],
-            verdict: Verdict::Safe,
+            verdict: serde_json::from_value("safe".into()).expect("a verdict"),
             seconds: 3.0,
         }
     }

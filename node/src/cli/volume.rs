@@ -65,7 +65,7 @@ pub fn volume(verb: VolumeVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
 
 fn ejected(document: &VolumeGoneDoc) -> String {
     let verdict = match document.verdict {
-        Verdict::Safe => "Everything is safe while it is away.",
+        Verdict::Safe { .. } => "Everything is safe while it is away.",
         Verdict::CatchingUp => "Some shoots are still being copied.\nNext: safelight status",
         Verdict::AtRisk => "Some shoots are AT RISK while it is away.\nNext: safelight status",
         Verdict::Lost => "Some photos are on no other drive: keep it well, and bring it back.",
@@ -76,7 +76,7 @@ fn ejected(document: &VolumeGoneDoc) -> String {
 
 fn lost(document: &VolumeGoneDoc) -> String {
     let verdict = match document.verdict {
-        Verdict::Safe => "Everything is safe without it.",
+        Verdict::Safe { .. } => "Everything is safe without it.",
         Verdict::CatchingUp => {
             "What was on it is being copied again to other drives.\nNext: safelight status"
         }

@@ -27,6 +27,9 @@ pub(super) fn page(document: &VolumesDoc) -> String {
              Next: safelight status --details\n",
         );
     }
+    for reason in document.volumes.iter().flat_map(|volume| &volume.kept_for) {
+        text += &format!("\n{}\n", plain(reason));
+    }
     for volume in document.volumes.iter().filter(|volume| volume.replace) {
         let (id, days) = (short(&volume.id), volume.age_days.unwrap_or(0));
         text += &format!(

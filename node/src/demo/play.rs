@@ -13,7 +13,7 @@ use safelight_commands::nodes::NodesDoc;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::NodeState;
 use safelight_commands::recover::RecoverDoc;
-use safelight_common::{Failure, Verdict};
+use safelight_common::Failure;
 use safelight_library::shoots::ShootDoc;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -140,7 +140,7 @@ fn until_safe(stage: &mut Stage, limit: Duration) -> Result<ShootDoc, Failure> {
         let status: StatusDoc = read(stage.ask("studio", &["status", SHOOT], SHORT)?)?;
         let shoot = status.shoots.first().map(|shoot| ShootDoc::clone(shoot));
         let shoot = shoot.ok_or_else(|| Failure::new("the shoot is not in the library"))?;
-        if shoot.verdict == Verdict::Safe && shoot.sites.iter().all(|site| site.survives) {
+        if shoot.verdict.is_safe() && shoot.sites.iter().all(|site| site.survives) {
             return Ok(shoot);
         }
         pause(stage, deadline, || {

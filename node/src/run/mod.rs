@@ -92,7 +92,7 @@ pub async fn serve(
 /// A verdict as a service manager or an icon shows it.
 pub fn in_words(verdict: Verdict) -> &'static str {
     match verdict {
-        Verdict::Safe => "All photos are safe",
+        Verdict::Safe { .. } => "All photos are safe",
         Verdict::CatchingUp => "Not all photos are safe yet: copying goes on",
         Verdict::AtRisk => "Some photos are at risk: see safelight status",
         Verdict::Lost => "Some photos are lost: see safelight status",

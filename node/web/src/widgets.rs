@@ -34,7 +34,7 @@ impl Render for Tone {
 
 pub fn verdict_words(verdict: Verdict) -> (Tone, &'static str) {
     match verdict {
-        Verdict::Safe => (Tone::Safe, "safe"),
+        Verdict::Safe { .. } => (Tone::Safe, "safe"),
         Verdict::CatchingUp => (Tone::Busy, "being copied"),
         Verdict::AtRisk => (Tone::Risk, "at risk"),
         Verdict::Lost => (Tone::Risk, "partly lost"),

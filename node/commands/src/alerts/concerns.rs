@@ -17,10 +17,22 @@ use super::event::{EventId, Kind, Marker};
 use super::message::Line;
 use super::pace::Pace;
 use crate::overview::buckets::BucketDoc;
+use crate::overview::concerns::{self, ConcernDoc};
 use crate::overview::document::{SilentKind, StatusDoc};
 use crate::overview::nodes::NodeState;
 use crate::overview::volumes::{VolumeDoc, VolumeState};
 use crate::overview::warnings;
+
+/// The causes of concern that another kind of event reports, here or on the computer that has them.
+const WITH_OWN_EVENT: [&str; 7] = [
+    concerns::SHOOTS,
+    concerns::BACKLOG,
+    concerns::BACKLOG_ELSEWHERE,
+    concerns::UPLOADS,
+    concerns::DAMAGED_FOLDER,
+    concerns::UNREADABLE,
+    concerns::WORK_IN_BUCKET,
+];
 
 /// What a node knows at a moment.
 pub struct Picture<'a> {
@@ -65,6 +77,7 @@ impl Picture<'_> {
         all.extend(self.status.certificate_trouble.as_ref().map(|_| one(Kind::CertificateFailing, self.me)));
         all.extend(self.status.unreadable.first().map(|_| one(Kind::RecordsUnreadable, self.me)));
         if self.is_studio {
+            all.extend(self.other_risk().map(|_| one(Kind::LibraryAtRisk, self.me)));
             let failed = self.status.drills.iter().filter(|drill| !drill.passed);
             all.extend(failed.map(|drill| one(Kind::DrillFailed, &drill.without)));
             all.extend(self.phrase_is_due.then(|| one(Kind::PhraseUnchecked, "")));
@@ -78,6 +91,12 @@ impl Picture<'_> {
             all.extend(at_risk.map(|shoot| one(Kind::ShootAtRisk, &shoot_name(shoot))));
         }
         all
+    }
+
+    /// The worst concern that needs the owner and has no event of its own. So a new cause is reported without further work.
+    fn other_risk(&self) -> Option<&ConcernDoc> {
+        let mut risks = self.status.concerns.iter().filter(|concern| concern.verdict >= Verdict::AtRisk);
+        risks.find(|concern| !WITH_OWN_EVENT.contains(&concern.cause.as_str()))
     }
 
     /// Shoots at risk.
@@ -162,6 +181,13 @@ impl Picture<'_> {
                 let notices = self.status.notices_given.iter().map(|notice| sentence(notice) + " ");
                 (String::new(), format!("{}{}", String::from_iter(notices), self.photos()))
             }
+            Kind::LibraryAtRisk => match self.other_risk() {
+                Some(concern) => (
+                    String::new(),
+                    format!("Your library is at risk: {}. See what to do: {}", concern.summary, Step::Status),
+                ),
+                None => (String::new(), format!("The problem is solved. {}", self.photos())),
+            },
             Kind::PhraseUnchecked => (String::new(), of_phrase(due.phase)),
         };
         Line { event: due.id.kind, about, phase: due.phase, text }
@@ -176,7 +202,7 @@ impl Picture<'_> {
         };
         let name = plain(shoot.name.as_deref().unwrap_or("A shoot"));
         let text = match (due.phase, shoot.verdict) {
-            (Phase::Over, Verdict::Safe) => format!("{name} is safe again."),
+            (Phase::Over, Verdict::Safe { .. }) => format!("{name} is safe again."),
             (Phase::Over, _) => format!("{name} is out of danger; the last pieces are being copied."),
             (_, verdict) => {
                 let what = if verdict == Verdict::Lost { "has lost photos" } else { "is at risk" };
@@ -311,7 +337,7 @@ impl Picture<'_> {
             Verdict::CatchingUp | Verdict::AtRisk if !unreadable && self.status.has_backlog() => {
                 "No photo is lost, but some files are not backed up."
             }
-            Verdict::Safe => "All photos are safe.",
+            Verdict::Safe { .. } => "All photos are safe.",
             Verdict::CatchingUp => "No photo is lost; what is missing is being copied again.",
             Verdict::AtRisk if unreadable => "No photo is lost, but some cannot be read right now.",
             Verdict::AtRisk => "No photo is lost, but some are less protected than you want.",

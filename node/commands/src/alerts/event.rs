@@ -36,6 +36,8 @@ pub enum Kind {
     RecordsUnreadable,
     /// The owner of a vault wants to stop keeping the library's photos.
     HostGaveNotice,
+    /// The library is at risk for a reason that no other event covers.
+    LibraryAtRisk,
 }
 
 impl Kind {
@@ -53,6 +55,7 @@ impl Kind {
                 | Self::FolderDamaged
                 | Self::CertificateFailing
                 | Self::RecordsUnreadable
+                | Self::LibraryAtRisk
         )
     }
 
@@ -70,13 +73,14 @@ impl Kind {
                 | Self::DriveFailing
                 | Self::FilesNotBackedUp
                 | Self::FolderDamaged
+                | Self::LibraryAtRisk
         )
     }
 
     /// So long it has to last before people are told, milliseconds.
     pub fn patience(self, pace: &Pace) -> u64 {
         match self {
-            Self::ShootAtRisk | Self::FilesNotBackedUp => pace.at_risk,
+            Self::ShootAtRisk | Self::FilesNotBackedUp | Self::LibraryAtRisk => pace.at_risk,
             Self::PlaceSilent => pace.silent,
             // Several orders are tried meanwhile.
             Self::CertificateFailing => pace.calm(),

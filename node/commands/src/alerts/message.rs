@@ -111,6 +111,8 @@ fn title(line: &Line) -> &'static str {
         (Kind::HostGaveNotice, true) => "no notice from a friend is open",
         (Kind::CertificateFailing, false) => "the certificate for your clients needs you",
         (Kind::CertificateFailing, true) => "the certificate for your clients is in order",
+        (Kind::LibraryAtRisk, false) => "your library needs your attention",
+        (Kind::LibraryAtRisk, true) => "a problem with your library is solved",
         (Kind::CardSafe, _) => "a card may be formatted",
     }
 }

@@ -8,7 +8,7 @@ use std::{fs, io};
 use parking_lot::Mutex;
 use safelight_common::notice::public;
 use safelight_common::units::{moment, rfc3339};
-use safelight_common::{Notice, Signal, Step, Verdict, notice, wall_millis};
+use safelight_common::{Notice, Signal, Step, notice, wall_millis};
 use safelight_engine::home_disk::HomeState;
 use safelight_platform::fs::durable::replace_secret;
 use safelight_platform::fs::file;
@@ -334,7 +334,7 @@ fn hear(book: &mut Book, way: &Way, me: &NodeId, peers: &[Peer], now: u64) {
 /// Whether a ping may say so.
 pub fn is_all_safe(status: &StatusDoc) -> bool {
     let home = status.home.as_ref().is_none_or(|home| home.state <= HomeState::Low);
-    status.verdict == Verdict::Safe && status.last_answer.is_none() && home
+    status.verdict.is_safe() && status.last_answer.is_none() && home
 }
 
 /// A file of ours. One that is missing is empty, and one that cannot be read gives nothing.

@@ -2,7 +2,6 @@
 
 pub mod add;
 mod error;
-pub(crate) mod orphans;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

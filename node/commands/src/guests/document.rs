@@ -6,10 +6,11 @@ use safelight_common::notice::public;
 use safelight_common::units::{bytes, moment, plain, rfc3339};
 use safelight_common::{Notice, Step, Verdict, notice, wall_millis};
 use safelight_core::node::{Condition, Node};
+use safelight_core::safety::{self, Action, Computer, Evidence, Shards, Shoot};
 use safelight_engine::Engine;
 use safelight_engine::hosting::Hosting;
 use safelight_engine::hosting::NOTICE_MS;
-use safelight_library::shoots::overall_verdict;
+use safelight_library::shoots::all_shoots;
 use safelight_proto::record::Leaver;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -47,6 +48,13 @@ pub struct GuestDoc {
     pub is_broken: bool,
 }
 
+impl GuestDoc {
+    /// Whether its drive has to be kept. A guest whose node does not run may be removed, but nobody knows whether it needs its pieces.
+    pub fn is_needed(&self) -> bool {
+        !self.may_go || self.is_broken && self.folder.is_empty() && self.addresses.is_empty()
+    }
+}
+
 impl GuestsDoc {
     pub async fn of(hosting: &Hosting) -> Self {
         let mut guests = Vec::new();
@@ -80,13 +88,37 @@ impl GuestsDoc {
     }
 }
 
+/// Returns the verdict of the guest's library if its vault here is cleared for wiping.
+fn assess_leaver(node: &Node, engine: &Engine) -> Option<Verdict> {
+    if node.condition(&node.id()) != Some(Condition::Retired) {
+        return None;
+    }
+    let computer = Computer::with_shards_only(engine.health());
+    let drives = node.visible_drives();
+    let views = all_shoots(node, &engine.names);
+    let shards = Vec::from_iter(views.iter().map(|view| {
+        Shards::evaluate(node, &drives, &view.rule, None, &node.rolls_with_references(&view.ids))
+    }));
+    let shoots = views.iter().zip(&shards).map(|(view, shards)| Shoot {
+        ids: &view.ids,
+        rule: view.rule,
+        shards,
+        originals: Vec::new(),
+    });
+    let evidence = Evidence { computer: &computer, drives: &drives, shoots: shoots.collect() };
+    let action = Action::WipeComputer { computer: node.id(), evidence: &evidence, succession: None };
+    safety::clear(node, computer.health, action).ok()?;
+    Some(safety::assess(node, &evidence).verdict().into())
+}
+
 fn describe(node: &Node, engine: &Engine) -> GuestDoc {
     let (manifest, me) = (node.manifest(), node.id());
     let ends_ms = manifest.retired_at(&Leaver::Node(me)).map(|at| at.millis().saturating_add(NOTICE_MS));
     let last_answer = manifest.members().iter().filter_map(|(id, _)| node.last_answer(id)).max();
     let is_alone = node.connected().is_empty();
     let (is_broken, is_over) = (node.ledger().is_empty(), ends_ms.is_some_and(|end| end < wall_millis()));
-    let is_spare = !is_alone && node.condition(&me) == Some(Condition::Retired);
+    let of_leaver = (!is_alone && ends_ms.is_some()).then(|| assess_leaver(node, engine)).flatten();
+    let is_spare = of_leaver.is_some();
     let is_given_up = engine.volumes.all().is_empty();
     // A guest who is leaving needs all of it until `may_go`.
     let staying = node.ledger().keys().filter(|_| ends_ms.is_none());
@@ -95,7 +127,7 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
         _ if !node.belongs() => {
             "Their library has shut this computer out. Ask them before you delete anything.".into()
         }
-        _ if is_spare && overall_verdict(node, &engine.names) >= Verdict::AtRisk => {
+        _ if of_leaver >= Some(Verdict::AtRisk) => {
             "What is here no longer helps them, but their photos are at risk. Ask them whether you should \
              keep it after all."
                 .into()

@@ -1,6 +1,7 @@
 //! `guests`, and `join` on a computer that has a library: room for the backups of others.
 
 pub mod document;
+pub(crate) mod evidence;
 
 use std::sync::Arc;
 

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use safelight_common::notice::public;
-use safelight_common::units::{bytes, counted, moment, rfc3339};
+use safelight_common::units::{bytes, counted, moment, plain, rfc3339};
 use safelight_common::{Failure, Notice, Step, notice, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
+use safelight_engine::tending::Tending;
 use safelight_engine::workers::bucket::describe;
-use safelight_proto::id::NodeId;
+use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::{BucketInfo, Leaver, VolumeInfo};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -182,30 +183,90 @@ impl BucketDoc {
     }
 }
 
-/// All buckets. Those that this computer tends are as they are this moment, others as their records say.
-pub async fn all(engine: &Engine) -> Result<Vec<BucketDoc>, Failure> {
-    let (mut live, mut undeletable) = (BTreeMap::new(), BTreeMap::new());
-    for (node, tended) in engine.buckets() {
-        undeletable.insert(node.me, tended.bucket.undeletable_bytes());
-        live.extend(describe(&node, &tended).await.map(|bucket| (node.me, bucket)));
+/// The present state of the buckets that this computer hosts. It is newer than their records.
+pub struct LiveBuckets(BTreeMap<NodeId, LiveBucket>);
+
+struct LiveBucket {
+    info: Option<BucketInfo>,
+    undeletable_bytes: u64,
+    /// A recovery to an earlier time left out a part of it.
+    has_ignored_part: bool,
+}
+
+impl LiveBuckets {
+    pub async fn of(engine: &Engine) -> Self {
+        let mut all = BTreeMap::new();
+        for (node, tended) in engine.buckets() {
+            let live = LiveBucket {
+                info: describe(&node, &tended).await.ok(),
+                undeletable_bytes: tended.bucket.undeletable_bytes(),
+                has_ignored_part: tended.bucket.marker().ignored.is_some(),
+            };
+            all.insert(node.me, live);
+        }
+        Self(all)
     }
-    let documents = move |node: &Node| {
-        let volumes = node.manifest().each_volume().filter(|(host, info)| {
-            !node.manifest().is_lost(host) && info.bucket.is_some() && !node.drive_has_left(&info.volume)
-        });
-        volumes
-            .filter_map(|(host, info)| {
-                Some(document(
-                    node,
-                    host,
-                    info,
-                    live.get(&host).or(info.bucket.as_ref())?,
-                    undeletable.get(&host).copied().unwrap_or(0),
-                ))
+
+    /// Bytes of unknown work, by the bucket's node.
+    pub fn unknown_bytes(&self) -> BTreeMap<NodeId, u64> {
+        self.0.iter().filter_map(|(host, live)| Some((*host, live.info.as_ref()?.unknown_bytes))).collect()
+    }
+
+    /// All buckets of the library. `may_erase` says whether a volume is cleared for that.
+    pub fn documents(&self, node: &Node, may_erase: impl Fn(&VolumeId) -> bool) -> Vec<BucketDoc> {
+        let mut all = Vec::new();
+        for (host, info) in node.manifest().each_volume() {
+            let Some(recorded) = &info.bucket else { continue };
+            if node.manifest().is_lost(&host) || node.drive_has_left(&info.volume) {
+                continue;
+            }
+            let live = self.0.get(&host);
+            let bucket = live.and_then(|live| live.info.as_ref()).unwrap_or(recorded);
+            let undeletable_bytes = live.map_or(0, |live| live.undeletable_bytes);
+            all.push(document(node, host, info, bucket, undeletable_bytes, may_erase(&info.volume)));
+        }
+        all
+    }
+
+    /// Warns before the owner deletes a retired bucket of which a part was never read.
+    pub fn ignored_parts(&self, buckets: &[BucketDoc]) -> Vec<Notice> {
+        let partial = self.0.iter().filter(|(_, live)| live.has_ignored_part);
+        let hosts = Vec::from_iter(partial.map(|(host, _)| host.to_string()));
+        let retired = buckets.iter().filter(|bucket| bucket.retired && hosts.contains(&bucket.node));
+        retired
+            .map(|bucket| {
+                notice!(
+                    "bucket-part-ignored",
+                    "A recovery to an earlier time left out a part of the bucket {}. If you miss any work, \
+                     download the bucket with rclone before you delete it, and run: {}",
+                    public(&plain(&bucket.name)),
+                    Step::SalvageDrives
+                )
             })
             .collect()
-    };
-    Ok(engine.core.ask(documents).await?)
+    }
+}
+
+/// All buckets, without an assessment. So none is listed as retired.
+pub async fn all(engine: &Engine) -> Result<Vec<BucketDoc>, Failure> {
+    let live = LiveBuckets::of(engine).await;
+    Ok(engine.core.ask(move |node| live.documents(node, |_| false)).await?)
+}
+
+/// One warning for each bucket that this computer should host, and cannot.
+pub fn untended(tending: &Tending) -> Vec<Notice> {
+    let failures = tending.failures().into_iter();
+    failures
+        .map(|(address, why)| {
+            notice!(
+                "bucket-untended",
+                "This computer cannot look after the bucket {}: {}. What is there stays there. Add it again: {}",
+                public(&address),
+                why.disclosed(),
+                Step::TakeBucket { address: address.clone() }
+            )
+        })
+        .collect()
 }
 
 fn document(
@@ -214,6 +275,7 @@ fn document(
     info: &VolumeInfo,
     bucket: &BucketInfo,
     undeletable_bytes: u64,
+    retired: bool,
 ) -> BucketDoc {
     let (volume, usage, now) = (&info.volume, bucket.usage, wall_millis());
     BucketDoc {
@@ -225,7 +287,7 @@ fn document(
         tender: node.name_of(&bucket.tender),
         tended_here: bucket.tender == node.id(),
         tender_answers: node.is_near(&bucket.tender),
-        retired: node.is_leaving(volume) && !node.is_missed(volume),
+        retired,
         problem: bucket.problem.clone(),
         // Through an outage a bucket goes on offering its room.
         needs_owner: bucket.problem.is_some() && info.free == 0,

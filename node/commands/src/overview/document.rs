@@ -16,6 +16,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::buckets::BucketDoc;
+use super::concerns::{ConcernDoc, RelianceDoc};
 use super::elsewhere::OtherBacklogDoc;
 use super::links::LinkDoc;
 use super::nodes::NodeDoc;
@@ -28,8 +29,14 @@ pub struct StatusDoc {
     pub library: String,
     /// The library's rule, `C-M-S`.
     pub rule: String,
-    /// The worst verdict of its shoots, `not_backed_up` and `not_backed_up_elsewhere`; `safe` when there is nothing.
+    /// The worst verdict of `concerns`; `safe` when there are none.
     pub verdict: Verdict,
+    /// Why the verdict is not `safe`, the worst first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub concerns: Vec<ConcernDoc>,
+    /// The silent computers and unplugged drives that safe shoots depend on.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub relies_on: Vec<RelianceDoc>,
     /// What was handed to this computer and is not in the library.
     #[serde(default)]
     pub not_backed_up: BacklogDoc,
@@ -132,11 +139,6 @@ impl StatusDoc {
             );
         }
         (files > 0).then_some(text)
-    }
-
-    /// Whether a bucket holds work that the library does not have.
-    pub fn has_unknown_work(&self) -> bool {
-        self.buckets.iter().any(|bucket| bucket.unknown_bytes > 0)
     }
 
     /// The bucket that `node` stands for, if it is no computer.

@@ -2,11 +2,9 @@
 
 use safelight_common::notice::public;
 use safelight_common::units::{counted, plain};
-use safelight_common::{Notice, Step, Verdict, notice};
-use safelight_core::node::{Condition, Node};
+use safelight_common::{Notice, Step, notice};
+use safelight_core::node::Node;
 use safelight_proto::id::NodeId;
-use safelight_proto::record::Key;
-use safelight_proto::vocabulary::Role;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -26,13 +24,13 @@ pub struct OtherBacklogDoc {
 }
 
 impl OtherBacklogDoc {
-    pub fn verdict(&self) -> Verdict {
-        if self.files > self.under_way { Verdict::AtRisk } else { Verdict::CatchingUp }
+    pub fn needs_owner(&self) -> bool {
+        self.files > self.under_way
     }
 
     pub(crate) fn warning(&self) -> Notice {
         let (name, files) = (plain(&self.name), counted(self.files, "file", "files"));
-        match (self.online, self.verdict()) {
+        match (self.online, self.needs_owner()) {
             (false, _) => notice!(
                 "backlog-last-heard",
                 "{} had {} not backed up when it was last heard from. Turn it on. If it is gone for good: {}",
@@ -40,13 +38,13 @@ impl OtherBacklogDoc {
                 public(&files),
                 Step::LostNode { node: self.name.clone() }
             ),
-            (true, Verdict::CatchingUp) => notice!(
+            (true, false) => notice!(
                 "backlog-under-way",
                 "{} is still backing up {}. Keep it on",
                 public(&name),
                 public(&files)
             ),
-            (true, _) => notice!(
+            (true, true) => notice!(
                 "backlog-elsewhere",
                 "{} has {} not backed up. Keep the originals, and look on that computer: {}",
                 public(&name),
@@ -57,29 +55,14 @@ impl OtherBacklogDoc {
     }
 }
 
-/// Absence alone ends no backlog, however long it lasts.
-pub(crate) fn backlogs(node: &Node) -> Vec<OtherBacklogDoc> {
-    let manifest = node.manifest();
-    let studios = manifest.members().iter().filter(|(_, member)| member.role == Role::Studio);
-    let studios: Vec<_> = studios.filter_map(|(id, _)| Some((*id, manifest.node(id)?))).collect();
-    // One that has turned up again speaks for itself.
-    let is_replaced = |id: &NodeId| {
-        let spoke = manifest.get(&Key::Node(*id)).map_or(0, |entry| entry.hlc.millis());
-        let mut replaced = studios.iter().flat_map(|(_, info)| &info.predecessors);
-        !node.is_near(id) && replaced.any(|(former, since)| former == id && spoke <= *since)
-    };
-    let is_gone = |id: &NodeId| {
-        manifest.is_lost(id) || matches!(node.condition(id), Some(Condition::Retired)) || is_replaced(id)
-    };
-    studios
-        .iter()
-        .filter(|(id, info)| *id != node.id() && info.backlog.files > 0 && !is_gone(id))
-        .map(|(id, info)| OtherBacklogDoc {
-            node: id.to_string(),
-            name: info.name.clone(),
-            files: info.backlog.files,
-            under_way: info.backlog.under_way,
-            online: node.is_near(id),
-        })
-        .collect()
+/// The backlog that `studio` last reported.
+pub(crate) fn backlog_of(node: &Node, studio: &NodeId) -> OtherBacklogDoc {
+    let info = node.manifest().node(studio);
+    OtherBacklogDoc {
+        node: studio.to_string(),
+        name: node.name_of(studio),
+        files: info.map_or(0, |info| info.backlog.files),
+        under_way: info.map_or(0, |info| info.backlog.under_way),
+        online: node.is_near(studio),
+    }
 }

@@ -1,120 +1,111 @@
-//! Why a drive or a computer is not retired yet.
+//! Asks whether leaving drives and computers may be erased, and explains why not.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use safelight_common::notice::public;
-use safelight_common::{Failure, Notice, Step, notice};
-use safelight_core::node::Node;
-use safelight_core::place::Topology;
-use safelight_engine::names::Names;
-use safelight_library::Library;
-use safelight_library::checkout::folder::Folder;
+use safelight_common::units::plain;
+use safelight_common::{Notice, Step, notice};
+use safelight_core::node::{Condition, Node};
+use safelight_core::safety::{self, Action, Cause, Evidence, Refusal};
+use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::Leaver;
 use safelight_proto::vocabulary::Role;
 
+use super::evidence::Gathered;
 use super::local::Local;
-use super::nodes::{NodeDoc, NodeState};
-use super::volumes::{VolumeDoc, VolumeState, drive_name};
-use crate::board::Board;
+use super::volumes::{Erasure, drive_name};
 
+/// The decisions on all drives and computers that are leaving. Only those with a clearance are listed as retired.
+pub struct Leavers {
+    pub drives: BTreeMap<VolumeId, Erasure>,
+    pub wipeable: BTreeSet<NodeId>,
+    pub warnings: Vec<Notice>,
+}
+
+impl Leavers {
+    pub fn decide(node: &Node, local: &Local, gathered: &Gathered, evidence: &Evidence) -> Self {
+        let health = evidence.computer.health;
+        let mut all = Self { drives: BTreeMap::new(), wipeable: BTreeSet::new(), warnings: Vec::new() };
+        for (_, info) in node.manifest().each_volume() {
+            let volume = info.volume;
+            if !node.is_leaving(&volume) || node.drive_has_left(&volume) {
+                continue;
+            }
+            let erasure = match safety::clear(node, health, Action::EraseDrive { volume, evidence }) {
+                Ok(_) => Erasure::Cleared,
+                Err(refusal) => Erasure::Refused(explain(node, local, gathered, &refusal)),
+            };
+            all.warnings.extend(erasure.reasons().iter().filter(|_| node.answers(&volume)).cloned());
+            all.drives.insert(volume, erasure);
+        }
+        let members = node.manifest().members().iter().map(|(id, _)| *id);
+        for computer in members.filter(|id| node.condition(id) == Some(Condition::Retired)) {
+            match safety::clear(node, health, Action::WipeComputer { computer, evidence, succession: None }) {
+                Ok(_) => _ = all.wipeable.insert(computer),
+                Err(refusal) if refusal.has(Cause::HostsGuests) => all.warnings.push(notice!(
+                    "kept-for-guest",
+                    "This computer is still needed: it keeps backups for others. Do not wipe it until they have moved: {}",
+                    Step::Guests
+                )),
+                Err(_) => {}
+            }
+        }
+        all
+    }
+
+    pub fn may_erase(&self, volume: &VolumeId) -> bool {
+        matches!(self.drives.get(volume), Some(Erasure::Cleared))
+    }
+}
+
+/// Names what a drive holds besides the library's shards.
+fn explain(node: &Node, local: &Local, gathered: &Gathered, refusal: &Refusal) -> Vec<Notice> {
+    let name = |volume| public(&drive_name(node, local, &volume));
+    // Files that are still being stored are normal while the shards move, too.
+    let is_emptied = !refusal.causes().any(|cause| matches!(cause, Cause::ShardsNeeded(_)));
+    let sentences = refusal.causes().filter_map(|cause| match cause {
+        Cause::HoldsUnstoredWork { volume, folder } if is_emptied => Some(notice!(
+            "kept-for-folder",
+            "{} is still needed: it also holds {}, where some work is not backed up. Do not erase it. Close your \
+             editor, and see to the other warnings about that folder",
+            name(volume),
+            gathered.folders.paths[folder]
+        )),
+        Cause::HoldsOriginals { volume, folder } => Some(notice!(
+            "kept-for-originals",
+            "{} is still needed: it also holds {}, and those originals are one of your copies. Do not erase the drive or \
+             give it away. First move that folder to another drive and protect it there, or add another backup drive: {}",
+            name(volume),
+            gathered.folders.paths[folder],
+            Step::AddVolume
+        )),
+        Cause::StandsInForOriginals(volume) => Some(notice!(
+            "kept-for-originals",
+            "{} is still needed: some originals are missing, or share a drive with their backup, so it has a copy \
+             that your rule needs. Do not erase it. Put those originals back, or add another drive: {}",
+            name(volume),
+            Step::AddVolume
+        )),
+        Cause::HoldsGuest { volume, guest } => Some(notice!(
+            "kept-for-guest",
+            "{} is still needed: it also holds the backup that you keep for {}. Do not erase the drive or give it away \
+             until that guest has moved: {}",
+            name(volume),
+            plain(&gathered.guests.guests[guest].name),
+            Step::Guests
+        )),
+        _ => None,
+    });
+    sentences.collect()
+}
+
+/// Explains why the library's own shards keep a drive or computer from being retired.
 pub fn warnings(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
     unconfirmed_leavers(node)
         .chain(kept_for_rule(node, local))
         .chain(kept_for_trash(node, local))
         .chain(kept_for_absent(node, local))
         .chain(kept_for_strays(node, local))
-}
-
-/// A folder with work that the library lacks.
-pub struct UnstoredWork {
-    folder: PathBuf,
-    device: String,
-}
-
-/// Such folders on this computer, while one of its drives is leaving.
-pub async fn unstored_work(library: &Arc<Library>) -> Result<Vec<UnstoredWork>, Failure> {
-    let (mut all, own) = (Vec::new(), library.engine.volumes.ids());
-    if library.engine.core.ask(move |node| own.iter().any(|id| node.is_leaving(id))).await? {
-        for folder in Folder::all(library).into_iter().filter(Folder::has_unstored_work) {
-            all.push(UnstoredWork { folder: folder.now_at(), device: folder.with(Folder::device).await? });
-        }
-    }
-    Ok(all)
-}
-
-/// The core retires a drive by shards alone, since it knows no folders. This shows it and its computer as leaving while a
-/// folder needs it, and returns the warnings that say so.
-pub fn keep_for_folders(
-    node: &Node,
-    names: &Names,
-    local: &Local,
-    board: &Board,
-    judged: &Topology,
-    nodes: &mut [NodeDoc],
-    volumes: &mut [VolumeDoc],
-) -> Vec<Notice> {
-    let is_retired = |volume: &VolumeDoc| volume.state == VolumeState::Retired;
-    if !node.can_read() || !volumes.iter().any(is_retired) {
-        return Vec::new();
-    }
-    let (stand_ins, mut warnings) = (stand_ins_for_originals(node, names, local, board, judged), Vec::new());
-    let beside = drives_with(&local.unstored, node, judged);
-    for volume in volumes.iter_mut().filter(|volume| is_retired(volume)) {
-        warnings.push(match beside.get(&volume.id) {
-            Some(folder) => notice!(
-                "kept-for-folder",
-                "{} is still needed: it also holds {}, where some work is not backed up. Do not erase it. Close your \
-                 editor, and see to the other warnings about that folder",
-                public(&volume.name),
-                folder
-            ),
-            None if stand_ins.contains(&volume.id) => notice!(
-                "kept-for-originals",
-                "{} is still needed: some originals are missing, or share a drive with their backup, so it has a copy \
-                 that your rule needs. Do not erase it. Put those originals back, or add another drive: {}",
-                public(&volume.name),
-                Step::AddVolume
-            ),
-            None => continue,
-        });
-        volume.state = VolumeState::Leaving;
-        if let Some(host) =
-            nodes.iter_mut().find(|host| host.id == volume.node && host.state == NodeState::Retired)
-        {
-            (host.state, host.leaving) = (NodeState::Online, true);
-        }
-    }
-    warnings
-}
-
-/// The ids of the leaving volumes that have the copy which some originals are not.
-fn stand_ins_for_originals(
-    node: &Node,
-    names: &Names,
-    local: &Local,
-    board: &Board,
-    judged: &Topology,
-) -> BTreeSet<String> {
-    let staying = node.without_leaving(judged);
-    let [with, without] = [judged, &staying].map(|drives| (drives, local.originals.beside(node, drives)));
-    let needy = board
-        .rows()
-        .filter(|row| row.lacks_originals(node, names, &without) && !row.lacks_originals(node, names, &with));
-    let holders: BTreeSet<_> = needy.flat_map(|row| board.holders(row)).collect();
-    holders.iter().filter(|id| node.answers(id)).map(ToString::to_string).collect()
-}
-
-/// The ids of the volumes that may be erased together with some `work`, each with its folder.
-fn drives_with<'a>(work: &'a [UnstoredWork], node: &Node, judged: &Topology) -> BTreeMap<String, &'a Path> {
-    let mut all = BTreeMap::new();
-    for UnstoredWork { folder, device } in work {
-        let apart = node.apart_from(judged, device);
-        let beside = judged.volumes().iter().filter(|view| apart.volume(view.id).is_none());
-        all.extend(beside.map(|view| (view.id.to_string(), folder.as_path())));
-    }
-    all
 }
 
 fn kept_for_rule(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
@@ -138,7 +129,7 @@ fn unconfirmed_leavers(node: &Node) -> impl Iterator<Item = Notice> {
     others.filter(|id| manifest.is_retired(&Leaver::Node(**id)) && node.may_have_backlog(id)).map(|id| {
         notice!(
             "leaver-unconfirmed",
-            "{} cannot go yet: it may have files that are not backed up, or deliveries to withdraw. Keep \
+            "{} cannot go yet: it may have files that are not backed up, deliveries to withdraw, or guests. Keep \
              it on. If this stays, look on that computer: {}",
             public(&node.name_of(id)),
             Step::Status.there()

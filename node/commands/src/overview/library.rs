@@ -1,30 +1,39 @@
-//! The library as it stands.
+//! Assesses the library, and renders the assessment as the document of `status`.
 
 use std::sync::Arc;
 
-use safelight_common::Reporter;
 use safelight_common::notice::public;
-use safelight_common::{Failure, Pause, Step, Verdict, notice, units, wall_millis};
+use safelight_common::{Failure, Notice, Pause, Reporter, Step, Verdict, notice, units, wall_millis};
 use safelight_core::node::Node;
-use safelight_engine::Engine;
-use safelight_library::backlog::BacklogDoc;
-use safelight_library::shoots::{ShootDoc, all_shoots};
-use safelight_library::shoots::{guess_shoot, report_guess};
+use safelight_core::safety::{self, Cause};
+use safelight_engine::home_disk;
+use safelight_engine::phrase_quiz::PhraseDoc;
+use safelight_library::shoots::{ShootDoc, all_shoots, guess_shoot, report_guess};
 use safelight_library::timetable::Timetable;
 
+use super::buckets::BucketDoc;
 use super::document::{HoursDoc, PauseDoc, StatusDoc};
+use super::evidence::Gathered;
+use super::leavers::Leavers;
 use super::local::Local;
-use super::nodes::nodes;
-use super::transfers::{
-    carriers, carriers_under_way, closed_hours, offers, pauses, transfers, unknown_cargo,
-};
+use super::nodes::assessed_nodes;
+use super::orphans;
+use super::transfers::{carriers, carriers_under_way, closed_hours, offers, pauses, transfers};
 use super::volumes::volumes;
-use super::warnings::{aged, full, warnings};
-use super::{certificates, leavers, links, members, silence, versions};
+use super::{certificates, concerns, elsewhere, links, members, moves, shoot, silence, versions, warnings};
+use crate::app::{App, Moves};
+use crate::board::Row;
 
-use crate::board::{Board, Row};
+/// The parts of the document that are not evidence.
+pub struct Extras {
+    /// Warnings that the parts of this computer word themselves.
+    pub advice: Vec<Notice>,
+    pub phrase: Option<PhraseDoc>,
+    pub certificate_trouble: Option<Notice>,
+    pub moves: Moves,
+}
 
-/// The shoots that a status tells of.
+/// The shoots that a status lists. Its verdict covers all of them, unless one is named.
 pub enum Shoots {
     All,
     /// For pages, which show no risks. Every ingest changes those of all shoots, so they cannot be kept.
@@ -37,47 +46,52 @@ pub enum Shoots {
 /// `status`, of all shoots or of one.
 pub fn status(
     node: &Node,
-    engine: &Engine,
-    board: &mut Board,
+    app: &App,
     local: &Local,
+    gathered: Gathered,
+    extras: Extras,
     shoots: Shoots,
 ) -> Result<StatusDoc, Failure> {
+    let engine = &app.engine;
     let names = &engine.names;
+    let mut board = app.board.lock();
     let sight = board.update(node, names);
     #[cfg(debug_assertions)]
     board.assert_current(node, names);
+
+    let evidence = board.evidence(names, &sight, &gathered.computer, &gathered.folders);
+    let whole = safety::assess(node, &evidence);
+    let leavers = Leavers::decide(node, local, &gathered, &evidence);
+    let moving = moves::steps(node, &evidence, &extras.moves);
+
+    let home = engine.home.look(gathered.computer.health.cannot_write);
     if !matches!(shoots, Shoots::None) {
         board.find_remedies(node, engine, &sight);
+        board.render(whole.shoots(), |row, assessed| {
+            shoot::document(row, assessed, names, &gathered.folders, home.as_ref())
+        });
     }
     let has_risks = !matches!(shoots, Shoots::AllWithoutRisks);
-    let chosen: Vec<&Row> = match shoots {
-        Shoots::All | Shoots::AllWithoutRisks => board.rows().collect(),
-        Shoots::None => Vec::new(),
+    let (chosen, assessment, not_backed_up): (Vec<(usize, &Row)>, _, _) = match shoots {
+        Shoots::All | Shoots::AllWithoutRisks => {
+            (board.rows().enumerate().collect(), whole, gathered.backlog.clone())
+        }
+        Shoots::None => (Vec::new(), whole, gathered.backlog.clone()),
         Shoots::Named(text, reporter) => {
             let shoot = guess_shoot(&all_shoots(node, names), &text)?;
             report_guess(&shoot, &text, &reporter);
-            board.row(&shoot).into_iter().collect()
+            let backlog = app.library.backlog.document(Some(shoot.name.as_deref().unwrap_or_default()));
+            let row = board.row(&shoot);
+            let narrowed = row.map(|(position, _)| whole.narrowed_to(position, backlog.unstored()));
+            (Vec::from_iter(row), narrowed.unwrap_or(whole), backlog)
         }
     };
+    let verdict = Verdict::from(assessment.verdict());
+    let were_safe = chosen.iter().filter(|(position, _)| assessment.shoots()[*position].was_safe).count();
+    let chosen: Vec<&Row> = chosen.into_iter().map(|(_, row)| row).collect();
     let mut documents = board.documents(node, engine, &sight, &chosen);
-    let originals = [&sight.judged, &sight.answering].map(|drives| local.originals.beside(node, drives));
-    let mut were_safe = 0;
-    for (row, document) in chosen.iter().zip(&mut documents) {
-        were_safe += u64::from(row.add_originals(node, names, &sight, &originals, document));
-    }
-    let notices_given = members::notices_given(node);
     let risk = if has_risks { board.add_risks(node, &sight, &chosen, &mut documents) } else { None };
     tell_of_trash(node, &mut documents);
-    let unknown = unknown_cargo(node);
-    let has_unknown_cargo = !unknown.is_empty();
-    let cut_off = members::cut_off(node);
-    let has_cut_off_vault = !cut_off.is_empty();
-    let verdict = documents
-        .iter()
-        .map(|shoot| shoot.verdict)
-        .chain((has_unknown_cargo || has_cut_off_vault).then_some(Verdict::AtRisk))
-        .max()
-        .unwrap_or(Verdict::Safe);
     // `nodes` and `volumes` ask for no shoot, and show nothing of this.
     let work = if chosen.is_empty() { Default::default() } else { node.work() };
     let (timetable, mut rolls) = (Timetable::new(engine, node, &work), Vec::new());
@@ -91,25 +105,50 @@ pub fn status(
         rolls.extend(own);
     }
     let transfers = transfers(node, &local.sent, &timetable, rolls);
-    let under_way = if verdict >= Verdict::AtRisk { carriers_under_way(node) } else { Vec::new() };
-    let about_the_line = [
-        offers(node, &transfers, &timetable),
-        carriers(node),
-        under_way,
-        unknown,
-        pauses(node),
-        closed_hours(node, &transfers),
-    ]
-    .concat();
-    let (mut nodes, mut volumes) = (nodes(node, local), volumes(node, local, &board.used()));
-    let kept = leavers::keep_for_folders(node, names, local, board, &sight.judged, &mut nodes, &mut volumes);
-    let behind = versions::behind(&nodes);
+    let nodes = assessed_nodes(node, local, |id| leavers.wipeable.contains(id));
+    let volumes = volumes(node, local, &board.used(), &leavers.drives);
+    let buckets = gathered.buckets.documents(node, |volume| leavers.may_erase(volume));
+    let silent = silence::silent(node, local);
+    let notices_given = members::notices_given(node);
+
+    // A full disk comes first, because the rest may follow from it.
+    let mut all_warnings = Vec::from_iter(home.as_ref().and_then(home_disk::warning));
+    all_warnings.extend(concerns::remedies(node, &gathered, &assessment));
+    all_warnings.extend(warnings::warnings(node, &sight.judged, local));
+    all_warnings.extend(leavers.warnings);
+    all_warnings.extend(warnings::full(node, local, &volumes, verdict));
+    all_warnings.extend(warnings::aged(&volumes));
+    all_warnings.extend(versions::behind(&nodes));
+    all_warnings.extend(notices_given.iter().cloned());
+    all_warnings.extend(offers(node, &transfers, &timetable));
+    all_warnings.extend(carriers(node));
+    if verdict >= Verdict::AtRisk {
+        all_warnings.extend(carriers_under_way(node));
+    }
+    all_warnings.extend(pauses(node));
+    all_warnings.extend(closed_hours(node, &transfers));
+    all_warnings.extend(buckets.iter().filter_map(BucketDoc::trouble));
+    all_warnings.extend(orphans::warnings(&engine.store, &buckets));
+    all_warnings.extend(gathered.buckets.ignored_parts(&buckets));
+    all_warnings.extend(warnings::unconfirmed(engine, &nodes, &buckets));
+    all_warnings.extend(warnings::gone_for_good(&nodes, &silent, &documents));
+    all_warnings.extend(extras.advice);
+    all_warnings.extend(moving);
+    all_warnings.extend(gathered.guests.warnings());
+
+    let causes = || assessment.concerns().iter().map(|concern| concern.cause);
+    let other_backlogs = causes().filter_map(|cause| match cause {
+        Cause::BacklogElsewhere(studio) => Some(elsewhere::backlog_of(node, &studio)),
+        _ => None,
+    });
     Ok(StatusDoc {
         library: node.manifest().library().to_string(),
         rule: node.manifest().rule(None).to_string(),
         verdict,
-        has_unknown_cargo,
-        has_cut_off_vault,
+        concerns: concerns::documents(&assessment),
+        relies_on: concerns::reliance(node, local, &gathered, &assessment),
+        has_unknown_cargo: causes().any(|cause| matches!(cause, Cause::UnknownWorkOnCarrier(_))),
+        has_cut_off_vault: causes().any(|cause| matches!(cause, Cause::CutOffVault(_))),
         transfers,
         paused: engine.gate.pause().map(|pause| PauseDoc {
             until: (pause != Pause::UNTIL_RESUMED).then(|| pause.setting()),
@@ -123,32 +162,22 @@ pub fn status(
             within: local.opens_at.is_none(),
             begins: local.opens_at.clone(),
         }),
-        warnings: warnings(node, &sight.judged, local)
-            .into_iter()
-            .chain(kept)
-            .chain(cut_off)
-            .chain(full(node, local, &volumes, verdict))
-            .chain(aged(&volumes))
-            .chain(behind)
-            .chain(notices_given.iter().cloned())
-            .chain(about_the_line)
-            .collect(),
+        warnings: all_warnings,
         notices_given,
         nodes,
         volumes,
         risk,
-        silent: silence::silent(node, local),
-        last_answer: silence::last_answer(node, were_safe),
-        // The shell knows these.
-        not_backed_up_elsewhere: Vec::new(),
-        not_backed_up: BacklogDoc::default(),
-        buckets: Vec::new(),
-        home: None,
-        phrase: None,
-        damaged_folders: Vec::new(),
-        unreadable: Vec::new(),
-        certificate_trouble: None,
-        workers: Vec::new(),
+        silent,
+        last_answer: silence::last_answer(node, were_safe as u64),
+        not_backed_up_elsewhere: other_backlogs.collect(),
+        not_backed_up,
+        buckets,
+        home,
+        phrase: extras.phrase,
+        damaged_folders: gathered.alarms,
+        unreadable: gathered.unreadable,
+        certificate_trouble: extras.certificate_trouble,
+        workers: engine.workers.documents(),
         trust_declared: sight.judged.volumes().iter().any(|volume| volume.trust_declared),
         records: node.manifest().count(),
     })

@@ -5,12 +5,10 @@ use std::time::Duration;
 
 use safelight_drive::volumes::State;
 use safelight_engine::{Engine, settings};
-use safelight_library::originals::verdict::Originals;
 use safelight_net::Connection;
 use safelight_net::meter::Sent;
 use safelight_proto::id::{NodeId, VolumeId};
 
-use super::leavers::UnstoredWork;
 use super::links::Speeds;
 
 /// Connections, volumes and settings of this node.
@@ -28,9 +26,6 @@ pub struct Local {
     pub opens_at: Option<String>,
     /// Older drives are to be replaced.
     pub volume_age: Duration,
-    pub originals: Originals,
-    /// See [`unstored_work`](super::leavers::unstored_work).
-    pub unstored: Vec<UnstoredWork>,
 }
 
 pub fn local_state(engine: &Engine) -> Local {
@@ -41,8 +36,6 @@ pub fn local_state(engine: &Engine) -> Local {
         sent: engine.meter.read(),
         speeds: Speeds::measured(engine),
         opens_at: engine.gate.opens_at(),
-        originals: Originals::default(),
-        unstored: Vec::new(),
         volume_age: settings::volume_age(&engine.store),
     }
 }

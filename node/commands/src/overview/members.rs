@@ -8,22 +8,20 @@ use safelight_engine::hosting::NOTICE_MS;
 use safelight_proto::id::NodeId;
 use safelight_proto::vocabulary::Role;
 
-/// Vaults that only a removed studio had admitted. The command has the whole id: a member may have the same name or short id.
-pub fn cut_off(node: &Node) -> Vec<Notice> {
-    let vaults = node.manifest().cut_off().into_iter().filter(|_| node.belongs());
-    let warning = |(id, name): (NodeId, &str)| {
-        notice!(
-            "member-cut-off",
-            "{} is shut out, because the computer that had let it in was removed. If it is yours, its drives may have \
+/// The warning about a vault that only a removed studio had admitted. The command has the whole id: a member may have the same
+/// name or short id.
+pub fn cut_off(node: &Node, id: &NodeId) -> Notice {
+    let name = node.manifest().cut_off().remove(id).unwrap_or_default();
+    notice!(
+        "member-cut-off",
+        "{} is shut out, because the computer that had let it in was removed. If it is yours, its drives may have \
              photos that your library lacks. Take no cards in there. Add its drives on a studio (`{}`), or read them with `{}`. \
              Once that is done, or if it is not yours, run this on a studio: {}",
-            public(&plain(name)),
-            Step::AddVolume,
-            Step::Salvage,
-            Step::RemoveNode { node: id.to_string() }
-        )
-    };
-    vaults.map(warning).collect()
+        public(&plain(name)),
+        Step::AddVolume,
+        Step::Salvage,
+        Step::RemoveNode { node: id.to_string() }
+    )
 }
 
 /// A sentence for each node of whose home a copy ran lately.

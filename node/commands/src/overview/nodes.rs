@@ -69,8 +69,13 @@ pub struct NodeDoc {
     pub version: Option<String>,
 }
 
-/// `nodes`.
+/// The computers by the records alone, for commands that only ask who answers. Lists that people act on use [`assessed_nodes`].
 pub fn nodes(node: &Node, local: &Local) -> Vec<NodeDoc> {
+    assessed_nodes(node, local, |_| true)
+}
+
+/// `nodes`. A computer is listed as retired only if `may_wipe` says that it is cleared for that.
+pub fn assessed_nodes(node: &Node, local: &Local, may_wipe: impl Fn(&NodeId) -> bool) -> Vec<NodeDoc> {
     let (manifest, me) = (node.manifest(), node.id());
     // A node that was removed still knows itself.
     let own = manifest.members().ever(&me).filter(|_| node.is_removed()).map(|member| (&me, member));
@@ -78,7 +83,7 @@ pub fn nodes(node: &Node, local: &Local) -> Vec<NodeDoc> {
         let info = manifest.node(id);
         let own = *id == node.id();
         let connection = local.connections.get(id).filter(|connection| connection.member);
-        let state = node_state(node, id);
+        let state = node_state(node, id, may_wipe(id));
         let is_expected = matches!(state, NodeState::Online | NodeState::Away | NodeState::Unseen);
         NodeDoc {
             id: id.to_string(),
@@ -118,12 +123,14 @@ fn way(way: Way) -> WayDoc {
     }
 }
 
-fn node_state(node: &Node, id: &NodeId) -> NodeState {
+fn node_state(node: &Node, id: &NodeId, may_wipe: bool) -> NodeState {
     match node.condition(id) {
         Some(Condition::Online) => NodeState::Online,
         Some(Condition::Away) if !node.has_answered(id) => NodeState::Unseen,
         Some(Condition::Away) => NodeState::Away,
-        Some(Condition::Retired) => NodeState::Retired,
+        Some(Condition::Retired) if may_wipe => NodeState::Retired,
+        Some(Condition::Retired) if node.is_near(id) => NodeState::Online,
+        Some(Condition::Retired) => NodeState::Away,
         Some(Condition::Lost) => NodeState::Lost,
         None => NodeState::Removed,
     }

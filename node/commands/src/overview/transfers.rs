@@ -11,9 +11,9 @@ use safelight_core::shown::quoted;
 use safelight_library::pending::pending_bytes;
 use safelight_library::timetable::{Timetable, hours_of};
 use safelight_net::meter::Sent;
-use safelight_proto::id::{NodeId, RollId};
+use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::record::VolumeInfo;
-use safelight_proto::vocabulary::{Media, Role};
+use safelight_proto::vocabulary::Media;
 
 use super::document::TransferDoc;
 
@@ -137,24 +137,16 @@ pub fn carriers_under_way(node: &Node) -> Vec<Notice> {
     node.manifest().each_volume().filter_map(under_way).collect()
 }
 
-/// Warns of each carrier that has brought a vault pieces which no record names. A studio has such work in its backlog.
-pub fn unknown_cargo(node: &Node) -> Vec<Notice> {
-    let carriers = node.manifest().each_volume().filter(|(host, info)| {
-        info.carried_to.is_some()
-            && info.has_strays
-            && node.manifest().members().get(host).is_some_and(|member| member.role == Role::Vault)
-            && !node.is_given_up(&info.volume)
-    });
-    let warning = |(host, info): (NodeId, &VolumeInfo)| {
-        notice!(
-            "carried-unknown-work",
-            "The carried drive {} at {} holds work that your library has not heard of, and may be its only copy. Keep that \
+/// The warning about a carried drive with work that the library does not know.
+pub fn unknown_cargo(node: &Node, volume: &VolumeId) -> Notice {
+    let host = node.manifest().host_of(volume).map(|host| node.name_of(&host)).unwrap_or_default();
+    notice!(
+        "carried-unknown-work",
+        "The carried drive {} at {} holds work that your library has not heard of, and may be its only copy. Keep that \
              drive. Turn on the computer that filled it; if that is gone, add the drive on your new studio",
-            public(&info.volume.short()),
-            public(&plain(&node.name_of(&host)))
-        )
-    };
-    carriers.map(warning).collect()
+        public(&volume.short()),
+        public(&plain(&host))
+    )
 }
 
 fn next_step(node: &Node, info: &VolumeInfo) -> Option<Notice> {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use safelight_common::units::{rfc3339, short};
-use safelight_common::wall_millis;
+use safelight_common::{Notice, wall_millis};
 use safelight_core::node::Node;
 use safelight_drive::volumes::State;
 use safelight_proto::id::VolumeId;
@@ -80,6 +80,24 @@ pub struct VolumeDoc {
     /// Its address, if it is a storage bucket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bucket: Option<String>,
+    /// While it is leaving: the folders and guests on the same drive that keep it from being retired. Known on its own node only.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub kept_for: Vec<Notice>,
+}
+
+/// Whether the drive of a leaving volume may be erased.
+pub enum Erasure {
+    Cleared,
+    Refused(Vec<Notice>),
+}
+
+impl Erasure {
+    pub fn reasons(&self) -> &[Notice] {
+        match self {
+            Self::Cleared => &[],
+            Self::Refused(reasons) => reasons,
+        }
+    }
 }
 
 impl VolumeDoc {
@@ -96,7 +114,12 @@ impl VolumeDoc {
 const DAY_SECONDS: u64 = 86_400;
 
 /// `volumes`, with the bytes of shards that each has.
-pub fn volumes(node: &Node, local: &Local, used: &BTreeMap<VolumeId, u64>) -> Vec<VolumeDoc> {
+pub fn volumes(
+    node: &Node,
+    local: &Local,
+    used: &BTreeMap<VolumeId, u64>,
+    leaving: &BTreeMap<VolumeId, Erasure>,
+) -> Vec<VolumeDoc> {
     let manifest = node.manifest();
     let now = wall_millis();
     let present = manifest.volumes().into_iter().filter(|(id, _)| !node.drive_has_left(id));
@@ -107,8 +130,8 @@ pub fn volumes(node: &Node, local: &Local, used: &BTreeMap<VolumeId, u64>) -> Ve
         let state = match () {
             () if !node.counts(&host) => VolumeState::Lost,
             () if unavailable || info.absent > 0 => VolumeState::Unavailable,
-            () if node.is_leaving(&id) && node.is_missed(&id) => VolumeState::Leaving,
-            () if node.is_leaving(&id) => VolumeState::Retired,
+            () if matches!(leaving.get(&id), Some(Erasure::Cleared)) => VolumeState::Retired,
+            () if node.is_leaving(&id) => VolumeState::Leaving,
             () if info.bucket.as_ref().is_some_and(|bucket| bucket.problem.is_some()) => {
                 VolumeState::ReadOnly
             }
@@ -138,6 +161,7 @@ pub fn volumes(node: &Node, local: &Local, used: &BTreeMap<VolumeId, u64>) -> Ve
             scrubbed: scrubbed.map(|(at, _)| rfc3339(at.millis())),
             scrubbed_bad: scrubbed.map_or(0, |(_, scrubbed)| scrubbed.bad),
             surplus_bytes: here.map(|_| node.surplus_on(&id)),
+            kept_for: leaving.get(&id).map(Erasure::reasons).unwrap_or_default().to_vec(),
             path: here.map(|(path, _)| path.display().to_string()),
         }
     });

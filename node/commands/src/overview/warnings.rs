@@ -12,10 +12,14 @@ use safelight_core::place::Topology;
 use safelight_drive::volumes::State;
 use safelight_drive::{DriveError, FsVolume};
 use safelight_engine::Engine;
-use safelight_engine::workers::drives::origin;
+use safelight_engine::workers::drives::{origin, unable_to_report};
+use safelight_library::shoots::ShootDoc;
 use safelight_proto::id::{NodeId, VolumeId};
 
+use super::buckets::BucketDoc;
+use super::document::SilentDoc;
 use super::local::Local;
+use super::nodes::{NodeDoc, NodeState};
 use super::volumes::{VolumeDoc, VolumeState, drive_name};
 use super::{collisions, consent, leavers, members, newcomers, parcels};
 
@@ -40,14 +44,6 @@ pub fn warnings(node: &Node, topology: &Topology, local: &Local) -> Vec<Notice> 
     warnings.extend(clocks(node, wall_millis()));
     warnings.extend(scrubs(node, local, wall_millis()));
     warnings.extend(stuck(node).filter(|_| node.belongs()).map(|text| text.offering(Step::Volumes)));
-    let missing = node.missing_catalogs();
-    if missing > 0 {
-        warnings.push(notice!(
-            "lists-missing",
-            "{} not reached this computer yet",
-            public(&units::counted(missing as u64, "list of files has", "lists of files have"))
-        ));
-    }
     warnings
 }
 
@@ -311,4 +307,37 @@ pub fn coming(engine: &Engine) -> Vec<Notice> {
         Some(text)
     };
     engine.volumes.open().into_iter().filter_map(sentence).collect()
+}
+
+/// Names the computers whose drives count for no card.
+pub fn unconfirmed(engine: &Engine, nodes: &[NodeDoc], buckets: &[BucketDoc]) -> Vec<Notice> {
+    let unable: Vec<String> = unable_to_report(engine).iter().map(ToString::to_string).collect();
+    let computers = nodes.iter().filter(|node| buckets.iter().all(|bucket| bucket.node != node.id));
+    computers
+        .filter(|node| node.state == NodeState::Online && unable.contains(&node.id))
+        .map(|node| {
+            notice!(
+                "drives-unconfirmed",
+                "{} cannot report on its drives, so they count for no card. The disk with its data folder may \
+                 be full. Look on that computer: {}",
+                public(&units::plain(&node.name)),
+                Step::Status.there()
+            )
+        })
+        .collect()
+}
+
+/// The way out where files cannot be read, and no computer is expected back.
+pub fn gone_for_good(nodes: &[NodeDoc], silent: &[SilentDoc], shoots: &[Arc<ShootDoc>]) -> Option<Notice> {
+    let is_any_lost = nodes.iter().any(|node| node.state == NodeState::Lost);
+    let is_stuck = is_any_lost && silent.is_empty() && shoots.iter().any(|shoot| !shoot.readable_now);
+    is_stuck.then(|| {
+        notice!(
+            "files-lost",
+            "Some files cannot be read without a lost computer. A restore of their shoot with `{}` names \
+             them, and brings back the others. If none of its drives survived, take those files in again \
+             from their cards, or delete them from the shoot",
+            Step::Restore
+        )
+    })
 }

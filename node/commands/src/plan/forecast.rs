@@ -8,8 +8,9 @@ use safelight_core::place::{
     self, LossRates, Risks, RollView, Topology, VolumeView, can_meet, evaluate, judge_at_rest, remedy,
 };
 use safelight_core::repair::Loss;
+use safelight_core::safety::{self, OriginalsFault, OriginalsJudge};
 use safelight_engine::names::Names;
-use safelight_library::originals::verdict::{Originals, names_of};
+use safelight_library::originals::evidence::Folders;
 use safelight_library::remedy::advise;
 use safelight_library::risk::{self, PlanRiskDoc, RiskDoc};
 use safelight_library::shoots::{ShootView, all_shoots};
@@ -24,7 +25,7 @@ pub fn plan(
     node: &Node,
     names: &Names,
     speeds: &Speeds,
-    originals: &Originals,
+    folders: &Folders,
     event: &str,
     what: &WhatIf,
 ) -> PlanDoc {
@@ -32,28 +33,11 @@ pub fn plan(
     let gone = |view: &&VolumeView| what.lost.contains(&view.id) || what.leaving.contains(&view.id);
     let about = now.volumes().iter().filter(gone).chain(&what.added);
     let all = all_shoots(node, names);
-    let (mut shoots, risk) = shoot_documents(node, &all, &now, &forecast);
-    for (drives, is_after) in [(&now, false), (&forecast.topology, true)] {
-        let judge = originals.beside(node, drives);
-        for (shoot, document) in all.iter().zip(&mut shoots).filter(|(shoot, _)| shoot.rule.originals) {
-            let (rolls, names) = (
-                forecast.views(&rolls_of(shoot), is_after),
-                names_of(names, shoot.ids.clone(), shoot.name.as_deref()),
-            );
-            match judge.count(&names, &shoot.rule, || rolls.clone()) {
-                Err(_) if evaluate(drives, &shoot.rule.whole(), &rolls).met() => {}
-                Err(_) if !is_after => document.before = document.before.max(Verdict::AtRisk),
-                Err(lack) if document.after == Verdict::Safe => {
-                    (document.after, document.reason, document.remedy) =
-                        (Verdict::AtRisk, Some(lack.reason), Some(lack.remedy))
-                }
-                _ => {}
-            }
-        }
-    }
-    let worst = |of: fn(&PlanShootDoc) -> Verdict| shoots.iter().map(of).max().unwrap_or(Verdict::Safe);
+    let (shoots, risk) = shoot_documents(node, names, folders, &all, &now, &forecast);
+    let of_no_shoots = Verdict::from(safety::forecast(None));
+    let worst = |of: fn(&PlanShootDoc) -> Verdict| shoots.iter().map(of).fold(of_no_shoots, Verdict::max);
     let links = links(node, &what.added, speeds, &forecast.loads);
-    let safe = shoots.iter().all(|shoot| shoot.after == Verdict::Safe);
+    let safe = shoots.iter().all(|shoot| shoot.after.is_safe());
     PlanDoc {
         event: event.to_owned(),
         volumes: about.map(|view| volume(node, view)).collect(),
@@ -92,8 +76,22 @@ fn volume(node: &Node, view: &VolumeView) -> PlanVolumeDoc {
     }
 }
 
+/// Why a shoot's originals are no copy beside `drives`, if its shards there do not make up for that.
+fn originals_fault(
+    judge: &OriginalsJudge,
+    drives: &Topology,
+    originals: &[safety::Originals],
+    rule: &Rule,
+    rolls: &[RollView],
+) -> Option<OriginalsFault> {
+    let fault = judge.count(originals, rule, || rolls.to_vec()).err()?;
+    (rule.originals && !evaluate(drives, &rule.whole(), rolls).met()).then_some(fault)
+}
+
 fn shoot_documents(
     node: &Node,
+    names: &Names,
+    folders: &Folders,
     shoots: &[ShootView],
     now: &Topology,
     forecast: &Forecast,
@@ -103,14 +101,28 @@ fn shoot_documents(
     let mut before_all = Side::new(node, now, &forecast.before);
     let mut after_all = Side::new(node, &forecast.topology, &forecast.after);
     let sight = node.visible_drives();
+    let judge_before = OriginalsJudge::new(node, &folders.evidence, now);
+    let judge_after = OriginalsJudge::new(node, &folders.evidence, &forecast.topology);
     for shoot in shoots {
         let rolls = rolls_of(shoot);
         let views = forecast.views(&rolls, false);
-        let before = shoot.find(node, &sight).judgement.verdict;
+        let originals = folders.originals_of(names, &shoot.ids, shoot.name.as_deref());
+        let before =
+            node.find(&sight, &shoot.rule, None, &node.rolls_with_references(&shoot.ids)).judgement.verdict;
+        let fault_before = originals_fault(&judge_before, now, &originals, &shoot.rule, &views);
         let risk_before = before_all.of(views);
         let views = forecast.views(&rolls, true);
         let risk = PlanRiskDoc { before: risk_before, after: after_all.of(views.clone()) };
         let after = judge_at_rest(&forecast.topology, &shoot.rule, shoot.name.as_deref(), &views);
+        let fault_after = originals_fault(&judge_after, &forecast.topology, &originals, &shoot.rule, &views);
+        let (reason, remedy) = match fault_after {
+            _ if after.verdict != place::Verdict::Safe => (Some(after.reason), None),
+            Some(fault) => {
+                let explained = folders.explain(fault, names, &shoot.ids, shoot.name.as_deref(), &shoot.rule);
+                (Some(explained.reason), Some(explained.remedy))
+            }
+            None => (None, None),
+        };
         if after.verdict == place::Verdict::AtRisk {
             short.entry(shoot.rule).or_default().extend(views.into_iter().map(|view| (view.roll, view)));
         }
@@ -118,17 +130,17 @@ fn shoot_documents(
             id: shoot.ids.first().map(ToString::to_string).unwrap_or_default(),
             name: shoot.name.clone(),
             files: shoot.files(),
-            before: before.into(),
-            after: after.verdict.into(),
-            reason: (after.verdict != place::Verdict::Safe).then_some(after.reason),
-            remedy: None,
+            before: safety::forecast([(before, fault_before)]).into(),
+            after: safety::forecast([(after.verdict, fault_after)]).into(),
+            reason,
+            remedy,
             risk,
         });
     }
     let remedies: BTreeMap<Rule, Notice> =
         short.into_iter().map(|(rule, rolls)| (rule, helps(&forecast.topology, &rule, rolls))).collect();
     for (document, shoot) in documents.iter_mut().zip(shoots) {
-        if document.after == Verdict::AtRisk {
+        if document.after == Verdict::AtRisk && document.remedy.is_none() {
             document.remedy = remedies.get(&shoot.rule).cloned();
         }
     }

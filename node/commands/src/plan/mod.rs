@@ -18,7 +18,7 @@ use safelight_drive::arg::VolumeArg;
 use safelight_drive::folder::marker::Marker;
 use safelight_drive::volumes::State;
 use safelight_engine::resolve::{NameError, nodes_named, unknown_node, unknown_place};
-use safelight_library::originals::verdict::Originals;
+use safelight_library::originals::evidence::Folders;
 use safelight_platform::device::{Device, Space};
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::vocabulary::{Media, Role, Site};
@@ -49,7 +49,7 @@ impl Action for Plan {
             *name = engine.volumes.resolve(name.clone()).await;
         }
         let (worker, here) = (Arc::clone(engine), engine.volumes.all());
-        let (speeds, originals) = (Speeds::measured(engine), Originals::of(&app.library).await?);
+        let (speeds, originals) = (Speeds::measured(engine), Folders::gather(&app.library).await?);
         let wanted: Vec<Newcomer> = match &event {
             Supposed::Add { volumes, .. } => {
                 let volumes = volumes.clone();

@@ -107,7 +107,8 @@ pub fn describe(
         may_miss_changes: role == Role::Studio
             && (!node.has_synced_with_all()
                 || node.silent().any(|other| other != *id && !node.tended_by(id).contains(&other))),
-        verdict: Verdict::Safe,
+        // Not assessed until the removal is done.
+        verdict: Verdict::AtRisk,
         shoots: Vec::new(),
     })
 }

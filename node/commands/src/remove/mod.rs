@@ -26,10 +26,11 @@ use self::document::{FallenShootDoc, RemovalDoc};
 use self::error::RemoveError;
 use crate::action::Action;
 use crate::app::App;
-use crate::bucket::{self, orphans};
+use crate::bucket;
 use crate::links::{self, recall};
 use crate::overview::local::local_state;
 use crate::overview::nodes::NodeState;
+use crate::overview::orphans;
 use crate::phrase::phrase_of;
 use crate::status::Shoots;
 use crate::status::snapshot;
@@ -101,12 +102,12 @@ impl Action for Remove {
             }
         }
         let after = snapshot(app, Shoots::All).await?;
-        document.verdict =
-            after.verdict.max(if document.may_hold_unknown_work { Verdict::AtRisk } else { Verdict::Safe });
-        let fallen = after.shoots.into_iter().filter(|shoot| shoot.verdict != Verdict::Safe);
+        // A removed computer is no longer part of the library's assessment, so its unknown work is reported here.
+        let verdict =
+            if document.may_hold_unknown_work { after.verdict.max(Verdict::AtRisk) } else { after.verdict };
+        let fallen = after.shoots.into_iter().filter(|shoot| !shoot.verdict.is_safe());
         let fallen = fallen.map(|shoot| FallenShootDoc { name: shoot.name.clone(), verdict: shoot.verdict });
-        document.shoots = fallen.collect();
-        Ok(Outcome::done(document))
+        Ok(Outcome::done(RemovalDoc { verdict, shoots: fallen.collect(), ..document }))
     }
 }
 

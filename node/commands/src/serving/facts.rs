@@ -1,6 +1,6 @@
 //! Questions of pages and listeners that no command answers.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -13,7 +13,6 @@ use safelight_engine::{Engine, settings};
 use safelight_library::browse::index::{Index, Summary};
 
 use safelight_library::journal;
-use safelight_library::shoots::ShootDoc;
 use safelight_library::store::with_store;
 
 use safelight_proto::id::{Hash, NodeId, ShootId};
@@ -87,10 +86,10 @@ pub struct ShootStamp {
     pub added_ms: u64,
 }
 
-/// The shoots as they were last judged. Blocks.
-pub fn shoot_stamps(app: &App) -> Vec<(Arc<ShootDoc>, ShootStamp)> {
+/// The shoots as they were last judged, by id. Blocks.
+pub fn shoot_stamps(app: &App) -> HashMap<String, ShootStamp> {
     let stamp = |row: &Row| ShootStamp { index: row.index.clone(), added_ms: row.standing.newest.millis() };
-    app.board.lock().rows().map(|row| (row.document.clone(), stamp(row))).collect()
+    app.board.lock().rows().map(|row| (row.figures.id.clone(), stamp(row))).collect()
 }
 
 /// The summary in an index, if the cache has that. Blocks.

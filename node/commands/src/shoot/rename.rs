@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::{Failure, Reporter, Verdict};
+use safelight_common::{Failure, Reporter};
 use safelight_library::journal::{self};
 use safelight_library::shoots::rolls_named;
 use safelight_library::store::with_store;
@@ -65,7 +65,7 @@ pub async fn by_journal(
     }
     journal::names::rename(&app.engine, from, into).await?;
     let (since, is_on_its_way) = (Instant::now(), |node: &safelight_core::node::Node| {
-        journal::verdict(node, u64::MAX) == Verdict::CatchingUp
+        safelight_library::moments::are_spreading(node, |_| true)
             && node.answering().volumes().len() == node.manifest().volumes().len()
     });
     while since.elapsed() < SPREAD && !reporter.is_cancelled() && app.engine.core.ask(is_on_its_way).await? {

@@ -2,9 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use safelight_common::{RawPath, Step};
+use safelight_common::{Failure, RawPath, Step};
 use safelight_engine::settings::list::{NONE, WORKING_FOLDER};
 use safelight_engine::settings::working_folder;
+use safelight_library::checkout::folder::Folder;
 use safelight_library::checkout::origins::Bequest;
 use safelight_library::checkout::staging::is_marked;
 use safelight_library::naming::template::Template;
@@ -89,6 +90,22 @@ impl FormerFolder {
             .map(|one| one.path.as_path().to_owned());
         let own = WatchSettings::protected(store).into_iter().filter(|path| *path == path_of(self));
         own.chain(by_hand.filter(|path| !taken.contains(path))).next()
+    }
+
+    /// Whether `folder`, which [`Self::here`] named, has all of this one's files. Blocks.
+    pub(crate) fn has_arrived_in(self, folder: &Folder) -> Result<bool, Failure> {
+        let store = folder.store();
+        let watched = self.shoot.is_some().then_some(folder.path.as_path());
+        let linked_path = self.now_at.as_ref().map_or(Path::new(&self.path), RawPath::as_path);
+        // The owner protected a folder of the same name by hand. It knows nothing of the old one's files until it inherits them.
+        if watched.is_some_and(|path| path != linked_path) {
+            Self { now_at: Some(folder.path.clone().into()), ..self }.keep(store)?;
+        }
+        // Mounting records the inherited files as missing.
+        if Bequest::of(store, watched).is_some() && folder.mount(false).is_err() {
+            return Ok(false);
+        }
+        Ok(folder.census()?.values().all(|share| share.missing == 0))
     }
 
     /// Whether it is at its old path. Blocks.

@@ -6,7 +6,7 @@ use safelight_common::Verdict;
 use safelight_engine::home_disk::{HomeDoc, HomeState};
 use safelight_engine::phrase_quiz::PhraseDoc;
 use safelight_engine::provision::MemberDoc;
-use safelight_library::drill::document::{CertificateDoc, DrillDoc, DrillFailureDoc};
+use safelight_library::drill::document::{CertificateDoc, DrillDoc, DrillFailureDoc, DrillResult};
 use safelight_library::ingest::document::{IngestDoc, IngestSourceDoc, RollDoc};
 use safelight_library::restore::document::{FailedFileDoc, RestoreDoc, SourceDoc};
 use safelight_library::risk::{AssumptionsDoc, PlanRiskDoc, RiskDoc};
@@ -31,6 +31,10 @@ use crate::volumes::VolumesDoc;
 
 fn same(document: impl Serialize, contract: Value) {
     assert_eq!(serde_json::to_value(document).expect("plain"), contract);
+}
+
+fn safe() -> Verdict {
+    serde_json::from_value(json!("safe")).expect("a verdict")
 }
 
 fn shoot() -> ShootDoc {
@@ -104,6 +108,7 @@ fn node() -> NodeDoc {
 
 fn volume() -> VolumeDoc {
     VolumeDoc {
+        kept_for: vec![],
         name: String::new(),
         bucket: None,
         id: "0b".into(),
@@ -146,6 +151,8 @@ fn volume_json() -> Value {
 #[test]
 fn status() {
     let document = StatusDoc {
+        concerns: vec![],
+        relies_on: vec![],
         notices_given: vec![],
         has_unknown_cargo: false,
         has_cut_off_vault: false,
@@ -268,13 +275,13 @@ fn plan() {
             media: "nas".into(),
             capacity_bytes: 9,
         }],
-        before: Verdict::Safe,
+        before: safe(),
         after: Verdict::AtRisk,
         shoots: vec![PlanShootDoc {
             id: "5a".into(),
             name: None,
             files: 3,
-            before: Verdict::Safe,
+            before: safe(),
             after: Verdict::AtRisk,
             reason: Some("r".into()),
             remedy: Some("m".into()),
@@ -320,7 +327,7 @@ fn plan() {
 #[test]
 fn drill() {
     let file = DrillFailureDoc { path: Some("a".into()), error: "e".into(), ..DrillFailureDoc::default() };
-    let document = DrillDoc {
+    let result = DrillResult {
         without: "studio".into(),
         files_tested: 2,
         files_passed: 1,
@@ -330,11 +337,10 @@ fn drill() {
         passed: false,
         all: true,
         sources: vec![],
-        verdict: Verdict::Safe,
         seconds: 1.5,
     };
     same(
-        document,
+        DrillDoc { result, verdict: safe() },
         json!({
             "without": "studio", "files_tested": 2, "files_passed": 1, "files": 3, "bytes": 10, "passed": false, "all": true, "sources": [],
             "failed": [{"path": "a", "error": "e", "roll": null, "index": null, "volume": null, "node": null, "site": null}],
@@ -367,7 +373,7 @@ fn ingest() {
         bytes: 3,
         rolls: vec![RollDoc { id: "77".into(), k: 2, n: 4 }],
         stored: true,
-        verdict: Verdict::Safe,
+        verdict: safe(),
         safe_to_format: false,
         sources: vec![IngestSourceDoc { path: "/c".into(), files: 3, copied: true, ..Default::default() }],
         left_out: vec![],
@@ -487,7 +493,7 @@ fn verify() {
             missing: 0,
             awaited: vec!["tom".into()],
             unverified: vec![left],
-            verdict: Verdict::Safe,
+            verdict: safe(),
             seconds: 0.5,
         },
         json!({

@@ -9,7 +9,7 @@ use safelight_core::event::Event;
 use safelight_core::files::thinning::Outdated;
 use safelight_core::manifest::trash_whole_roll;
 use safelight_core::node::Node;
-use safelight_core::place::Verdict;
+use safelight_core::safety::{self, Action, Health};
 use safelight_library::checkout::contents::rebuildable;
 use safelight_library::deletions::CHANGE_LOCK;
 use safelight_library::extents::{covered_bytes, extents_of};
@@ -162,7 +162,7 @@ impl Plan {
 
     /// Nothing goes unless the shoot is safe, and shows all that it did when the plan was made: the version that replaces one may
     /// have been deleted meanwhile.
-    fn holds(&self, node: &Node) -> bool {
+    fn holds(&self, node: &Node, health: Health) -> bool {
         let (manifest, shoot, none) = (node.manifest(), &self.shoot, BTreeSet::new());
         let is_same = shoot.rolls.iter().all(|roll| {
             let hidden = shoot.hidden.get(&roll.roll).unwrap_or(&none);
@@ -170,7 +170,7 @@ impl Plan {
                 .body(&roll.roll)
                 .is_some_and(|now| manifest.is_shown(now) && manifest.hidden(now) == *hidden)
         });
-        is_same && shoot.find(node, &node.visible_drives()).judgement.verdict == Verdict::Safe
+        is_same && safety::clear(node, health, Action::Thin { ids: &shoot.ids, rule: shoot.rule }).is_ok()
     }
 
     /// The rolls that die by the plan, and the records that carry it out.
@@ -202,7 +202,9 @@ pub async fn apply(app: &App, mut plans: Vec<Plan>, reporter: &Reporter) -> Resu
         let sound = rebuildable(&app.engine, &mut work, edits).await?;
         batch.iter_mut().for_each(|plan| plan.keep(|version| !sound.contains(&version.last_edit.hash)));
         let _one = CHANGE_LOCK.lock().await;
-        let (records, batch) = app.engine.core.ask(move |node| (deletions(node, &mut batch), batch)).await?;
+        let health = app.engine.health();
+        let (records, batch) =
+            app.engine.core.ask(move |node| (deletions(node, health, &mut batch), batch)).await?;
         app.engine.core.settle(Event::Say(records)).await?;
         done.extend(batch);
     }
@@ -216,8 +218,8 @@ fn is_zeroed(content: Content) -> bool {
 }
 
 /// Cuts the plans down to what can go now without setting off a brake, and gives the records that delete that.
-fn deletions(node: &Node, plans: &mut Vec<Plan>) -> Vec<Body> {
-    plans.retain(|plan| !plan.going.is_empty() && plan.holds(node));
+fn deletions(node: &Node, health: Health, plans: &mut Vec<Plan>) -> Vec<Body> {
+    plans.retain(|plan| !plan.going.is_empty() && plan.holds(node, health));
     let all = Vec::from_iter(plans.iter().flat_map(|plan| plan.deletion(node).0));
     let (is_gentle, mut dying, mut records) = (node.is_gentle(&all), Vec::new(), Vec::new());
     for plan in plans {

@@ -17,6 +17,7 @@ use std::sync::Arc;
 
 use safelight_common::{Content, Failure, Outcome, Places, Reporter, notice};
 use safelight_core::event::Event;
+use safelight_core::safety::{self, Clearance};
 use safelight_engine::{Engine, rights};
 use safelight_library::catalogs::{self, local_catalogs, wait_for_catalogs};
 use safelight_library::deletions::CHANGE_LOCK;
@@ -29,6 +30,7 @@ use serde::{Deserialize, Serialize};
 
 use super::choose::{Chosen, choose, is_among, pieces_of_deleted};
 use super::document::DeletionDoc;
+use super::error::TrashError;
 use crate::action::Action;
 use crate::app::App;
 use crate::links::{self, recall};
@@ -56,6 +58,7 @@ impl Action for Delete {
         let engine = &app.engine;
         rights::studio_only(engine, "delete photos")?;
         let one = CHANGE_LOCK.lock().await;
+        let clearance = clear_deletion(engine).await?;
         catalogs::measure_deleted(engine).await?;
         let found = shoots::shoot_of(engine, self.shoot).await?;
         let (bodies, files, bytes, all_found, only) = match self.paths.is_empty() {
@@ -96,7 +99,7 @@ impl Action for Delete {
         let name = shoots::title(&found);
         let copies = copies_of(app, &found, is_going).await?;
         let are_gone = deal_with_copies(app, copies, self.with_copies, reporter).await?;
-        let document = discard(engine, found, bodies, (files, bytes)).await?;
+        let document = discard(engine, clearance, found, bodies, (files, bytes)).await?;
         let deleted = contents.iter().map(|content| content.hash).collect();
         let lost = lost_to_histories(engine, contents).await.inspect_err(|failure| {
             reporter.notice(notice!(
@@ -244,9 +247,17 @@ async fn deleting(engine: &Engine, found: &ShootView, chosen: &Chosen) -> Result
     Ok(said.into_iter().map(Body::Trash).chain(pieces.into_iter().map(trash_whole_roll)).collect())
 }
 
+pub async fn clear_deletion(engine: &Engine) -> Result<Clearance, Failure> {
+    let health = engine.health();
+    let decision =
+        engine.core.ask(move |node| safety::clear(node, health, safety::Action::DeleteShoot)).await?;
+    Ok(decision.map_err(|_| TrashError::NeedsRestart)?)
+}
+
 /// Says `words` that delete so many files, and their bytes, of the shoot that was found.
 pub async fn discard(
     engine: &Engine,
+    _clearance: Clearance,
     found: ShootView,
     words: Vec<Body>,
     (files, bytes): (u64, u64),

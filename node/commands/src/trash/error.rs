@@ -14,6 +14,8 @@ pub enum TrashError {
     NothingDeleted { shoot: String },
     #[error("what you asked for of {shoot} is erased for good: its time in the trash was over")]
     Erased { shoot: String },
+    #[error("part of Safelight has stopped, so nothing was deleted")]
+    NeedsRestart,
 }
 
 impl Explain for TrashError {
@@ -21,6 +23,7 @@ impl Explain for TrashError {
         Some(match self {
             Self::NoSuchFile { .. } => notice!("`{}` and `{}` list the names", Step::Files, Step::Trash),
             Self::NothingDeleted { .. } => Step::Trash.into(),
+            Self::NeedsRestart => "restart Safelight, and try again".into(),
             Self::Erased { .. } => "if you still have the card or another copy, take it in again".into(),
         })
     }

@@ -11,14 +11,15 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use safelight_common::notice::public;
-use safelight_common::{Failure, Notice, Outcome, Progress, Reporter, VolumeName, notice, wall_millis};
+use safelight_common::{
+    Failure, Notice, Outcome, Progress, Reporter, Verdict, VolumeName, notice, wall_millis,
+};
 use safelight_core::event::Shard;
 use safelight_core::node::Node;
 use safelight_drive::volumes::State;
 use safelight_engine::Engine;
 use safelight_engine::scrubs::Turn;
 use safelight_engine::workers::scrub::{Finding, examine, finish};
-use safelight_library::shoots;
 use safelight_proto::id::VolumeId;
 use safelight_store::db::scrubs::Round;
 use schemars::JsonSchema;
@@ -29,7 +30,7 @@ use self::document::{BadShardDoc, UnverifiedDoc, VerifyDoc};
 use self::error::VerifyError;
 use crate::action::Action;
 use crate::app::App;
-use crate::status::with_other_risks;
+use crate::status;
 use crate::volumes;
 
 /// Reads and verifies every shard on this node's volumes, or on one of them.
@@ -57,8 +58,8 @@ impl Action for Verify {
             bad.extend(found.bad.iter().map(|shard| (plan.volume, *shard)));
         }
         await_repairs(engine, &bad, reporter).await?;
-        let mut document = document(engine, &plans, &found, unavailable, bad, seconds).await?;
-        document.verdict = with_other_risks(app, document.verdict).await?;
+        let verdict = status::verdict(app).await?;
+        let document = document(engine, &plans, &found, unavailable, bad, seconds, verdict).await?;
         Ok(Outcome::judged(
             are_originals_sound && document.bad.is_empty() && document.unverified.is_empty(),
             document,
@@ -294,17 +295,17 @@ async fn document(
     mut unverified: Vec<UnverifiedDoc>,
     bad: Vec<(VolumeId, Shard)>,
     seconds: f64,
+    verdict: Verdict,
 ) -> Result<VerifyDoc, Failure> {
     let volumes: BTreeSet<VolumeId> = plans.iter().map(|plan| plan.volume).collect();
-    let (worker, asked) = (Arc::clone(engine), bad.clone());
+    let asked = bad.clone();
     let told = engine.core.ask(move |node| {
         let repaired = asked.iter().filter(|(_, shard)| stands(node, shard) == Some(true)).count();
         let missing = node.wants().filter(|want| volumes.contains(&want.volume)).count();
         let awaited = if missing > 0 { awaited(node) } else { Vec::new() };
-        let verdict = shoots::overall_verdict(node, &worker.names);
-        (repaired as u64, missing as u64, awaited, verdict)
+        (repaired as u64, missing as u64, awaited)
     });
-    let (repaired, missing, awaited, verdict) = told.await?;
+    let (repaired, missing, awaited) = told.await?;
     let path_of = |volume: &VolumeId| {
         let plan = plans.iter().find(|plan| plan.volume == *volume);
         plan.map(|plan| plan.path.display().to_string()).unwrap_or_default()

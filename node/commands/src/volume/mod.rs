@@ -164,6 +164,6 @@ async fn described(app: &Arc<App>, id: VolumeId) -> Result<VolumeDoc, Failure> {
 }
 
 async fn gone(app: &Arc<App>, volume: VolumeDoc, unplug: bool) -> Result<Outcome<VolumeGoneDoc>, Failure> {
-    let verdict = snapshot(app, status::Shoots::All).await?.verdict;
+    let verdict = status::verdict(app).await?;
     Ok(Outcome::done(VolumeGoneDoc { volume, unplug, verdict }))
 }

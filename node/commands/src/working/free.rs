@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use safelight_common::units::quoted;
 use safelight_common::{Failure, Reporter};
+use safelight_core::safety::{self, Action, Cause, Release};
 use safelight_engine::workers::drives;
 use safelight_library::Library;
 use safelight_library::checkout::account::text;
@@ -70,24 +71,29 @@ async fn safe_shoots(
     while Instant::now() < patience && engine.core.ask(|node| node.is_behind()).await? {
         tokio::time::sleep(CATCHING_UP / 50).await;
     }
-    let unconfirmed = drives::refresh_fully(engine).await.all;
+    let check = drives::refresh_fully(engine).await;
     for text in shoots {
-        let (shoot, unconfirmed) = (find_shoot(&all, text)?, unconfirmed.clone());
+        let shoot = find_shoot(&all, text)?;
         let name = title(&shoot);
         safe.push(members(&folder.library, &shoot).await?);
-        let rule = shoot.rule;
+        let check = check.clone();
+        let health = engine.health();
         let asked = engine.core.ask(move |node| {
-            let (sight, rolls) =
-                (node.doubting(node.visible_drives(), &unconfirmed), node.rolls_with_references(&shoot.ids));
-            [rule, rule.whole()]
-                .map(|rule| !node.is_behind() && node.find(&sight, &rule, None, &rolls).may_format)
+            let release = Release {
+                ids: &shoot.ids,
+                rule: shoot.rule,
+                check: &check,
+                accepts_fewer_copies: fewer_copies,
+            };
+            safety::clear(node, health, Action::Free(&release))
         });
-        match asked.await? {
-            [false, _] => return Err(WorkingError::NotSafeYet { shoot: name }.into()),
-            [true, false] if !fewer_copies => {
-                return Err(WorkingError::OriginalsCount { shoot: name, folder: quoted(&folder.path) }.into());
-            }
-            [true, _] => {}
+        if let Err(refusal) = asked.await? {
+            let error = if refusal.causes().all(|cause| cause == Cause::OriginalsAreACopy) {
+                WorkingError::OriginalsCount { shoot: name, folder: quoted(&folder.path) }
+            } else {
+                WorkingError::NotSafeYet { shoot: name }
+            };
+            return Err(error.into());
         }
     }
     Ok(safe)

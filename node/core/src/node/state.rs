@@ -201,7 +201,7 @@ impl State {
     }
 
     /// The time of the latest event.
-    pub(super) fn now(&self) -> Now {
+    pub(crate) fn now(&self) -> Now {
         self.now
     }
 

@@ -44,6 +44,7 @@ mod removal;
 mod repair;
 mod replacement;
 mod retiring;
+mod safety;
 mod spreading;
 mod successor;
 mod surplus;

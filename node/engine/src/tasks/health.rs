@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use safelight_common::notice::public;
-use safelight_common::{Failure, Notice, Step, Verdict, notice, timing};
+use safelight_common::{Failure, Notice, Step, notice, timing};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
@@ -54,9 +54,9 @@ pub enum WorkerState {
 }
 
 impl Health {
-    /// Nobody can tell what a worker that has ended leaves undone, so then nothing is called safe.
-    pub fn verdict(&self) -> Verdict {
-        if self.0.lock().values().any(|record| record.has_panicked) { Verdict::AtRisk } else { Verdict::Safe }
+    /// Whether a panic has ended any worker.
+    pub fn has_stopped(&self) -> bool {
+        self.0.lock().values().any(|record| record.has_panicked)
     }
 
     /// One warning for each worker that has stopped or keeps failing.

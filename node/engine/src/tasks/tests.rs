@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use safelight_common::Verdict;
 use tokio::time::{Instant, sleep};
 
 use super::*;
@@ -107,10 +106,10 @@ async fn only_a_panic_weakens_the_verdict() {
     tasks.spawn(Job { name: "once", activity: "ending by itself" }, async {});
     tasks.spawn(Job { name: "events", activity: "waiting" }, std::future::pending());
     pass(1).await;
-    assert_eq!(tasks.health.verdict(), Verdict::Safe);
+    assert!(!tasks.health.has_stopped());
     pass(10).await;
     tasks.shutdown().await;
-    assert_eq!(tasks.health.verdict(), Verdict::AtRisk);
+    assert!(tasks.health.has_stopped());
     assert_eq!(states(&tasks), [WorkerState::Stopped]);
     assert!(
         tasks.health.warnings()[0].to_string().contains("has stopped this computer from checking its drives")

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use safelight_common::notice::public;
-use safelight_common::{Failure, Reporter, Verdict, notice};
+use safelight_common::{Failure, Reporter, notice};
 use safelight_core::drill::order;
 use safelight_engine::Engine;
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::RollId;
 use safelight_proto::record::Roll;
 
-use super::document::{DrillDoc, DrillFailureDoc};
+use super::document::{DrillFailureDoc, DrillResult};
 use super::{DrillOptions, Extent, chance, files_of};
 use crate::restore::document::RestoreDoc;
 use crate::restore::files::{WantedFile, whole_file};
@@ -191,13 +191,13 @@ impl<'a> DrillRun<'a> {
     }
 
     /// What came of it.
-    pub(super) async fn finish(mut self) -> Result<DrillDoc, Failure> {
+    pub(super) async fn finish(mut self) -> Result<DrillResult, Failure> {
         self.take_failures();
         // What was bad comes first: it may be why files did not come.
         let findings = self.work.rehearsal.iter().flat_map(Rehearsal::findings);
         self.failed.splice(0..0, findings.map(bad_shard));
         let RestoreDoc { sources, .. } = self.work.finish(Instant::now()).await?;
-        Ok(DrillDoc {
+        Ok(DrillResult {
             without: self.without,
             files_tested: self.files_tested,
             files_passed: self.files_passed,
@@ -207,7 +207,6 @@ impl<'a> DrillRun<'a> {
             failed: self.failed,
             all: self.all,
             sources,
-            verdict: Verdict::Safe,
             seconds: 0.0,
         })
     }

@@ -9,6 +9,15 @@ use crate::restore::document::SourceDoc;
 /// `drill`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct DrillDoc {
+    #[serde(flatten)]
+    pub result: DrillResult,
+    /// The library's verdict at the end: a drill does not change it, what it found may.
+    pub verdict: Verdict,
+}
+
+/// The findings of one drill.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct DrillResult {
     /// The site whose shards were not touched.
     pub without: String,
     /// Files that were to be rebuilt.
@@ -27,8 +36,6 @@ pub struct DrillDoc {
     pub all: bool,
     /// Where the bytes came from.
     pub sources: Vec<SourceDoc>,
-    /// The library's verdict at the end: a drill does not change it, what it found may.
-    pub verdict: Verdict,
     /// How long it took.
     pub seconds: f64,
 }

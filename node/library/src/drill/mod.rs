@@ -26,7 +26,6 @@ use safelight_common::{Failure, NodeError, Reporter, notice};
 use safelight_core::drill::{Candidate, shares};
 use safelight_core::event::Event;
 use safelight_core::manifest::Standing;
-use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_engine::archive::rehearse_recovery;
 use safelight_engine::resolve::unknown_place;
@@ -39,9 +38,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use self::course::DrillRun;
-use self::document::{DrillDoc, DrillFailureDoc};
+use self::document::{DrillFailureDoc, DrillResult};
 use self::error::DrillError;
-use crate::shoots::{self, ShootView, all_shoots};
+use crate::shoots::{ShootView, all_shoots};
 
 /// Rehearses the loss of a site: rebuilds files from the others.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -93,7 +92,7 @@ pub async fn rehearse(
     engine: &Arc<Engine>,
     request: DrillOptions,
     reporter: &Reporter,
-) -> Result<DrillDoc, Failure> {
+) -> Result<DrillResult, Failure> {
     let began = Instant::now();
     if !engine.has_reading_key() {
         return Err(RightsError::VaultCannotRead.into());
@@ -173,14 +172,12 @@ async fn hold(
     scope: &Scope,
     shares: Option<BTreeMap<RollId, u64>>,
     reporter: &Reporter,
-) -> Result<DrillDoc, Failure> {
+) -> Result<DrillResult, Failure> {
     let mut course = DrillRun::new(engine, request, shares, reporter)?;
     course.foresee(&scope.shoots);
     for turn in course.turns(scope.shoots.len()) {
         course.shoot(&scope.shoots[turn]).await?;
     }
-    let worker = Arc::clone(engine);
-    let verdict = move |node: &Node| shoots::overall_verdict(node, &worker.names);
     let mut document = course.finish().await?;
     for (node, tended) in engine
         .buckets()
@@ -199,11 +196,10 @@ async fn hold(
     }
     document.files = scope.standing.files;
     document.all |= document.files_tested >= document.files;
-    document.verdict = engine.core.ask(verdict).await?;
     Ok(document)
 }
 
-fn certificate(request: &DrillOptions, standing: &Standing, document: &DrillDoc) -> record::Drill {
+fn certificate(request: &DrillOptions, standing: &Standing, document: &DrillResult) -> record::Drill {
     record::Drill {
         without: request.without.clone(),
         passed: document.passed,

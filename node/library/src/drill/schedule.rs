@@ -9,7 +9,7 @@ use safelight_engine::Engine;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_proto::vocabulary::Site;
 
-use super::document::DrillDoc;
+use super::document::DrillResult;
 use super::{DrillOptions, Extent, rehearse};
 
 /// What is due is looked for so many times in a period,
@@ -72,7 +72,7 @@ impl Worker for Drills {
     }
 }
 
-async fn hold(engine: &Arc<Engine>, without: Site) -> Result<DrillDoc, Failure> {
+async fn hold(engine: &Arc<Engine>, without: Site) -> Result<DrillResult, Failure> {
     // Dropped with this future when the node stops, which ends what still reads.
     let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
     let request =
@@ -80,7 +80,7 @@ async fn hold(engine: &Arc<Engine>, without: Site) -> Result<DrillDoc, Failure> 
     rehearse(engine, request, &reporter).await
 }
 
-fn tell(site: &Site, outcome: Result<DrillDoc, Failure>) {
+fn tell(site: &Site, outcome: Result<DrillResult, Failure>) {
     match outcome {
         Ok(document) if document.passed => {
             tracing::info!(without = %site, files = document.files_tested, "a drill passed");

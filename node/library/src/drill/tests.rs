@@ -11,7 +11,7 @@ use safelight_proto::id::NodeId;
 use safelight_proto::record::{Admit, Body};
 use safelight_proto::vocabulary::{Role, Site};
 
-use super::document::{DrillDoc, DrillFailureDoc};
+use super::document::{DrillFailureDoc, DrillResult};
 use super::{DrillOptions, Extent, rehearse};
 use crate::restore::tests::{Studio, photo, phrase};
 
@@ -25,7 +25,7 @@ async fn studio() -> Studio {
     studio
 }
 
-async fn held(studio: &Studio, extent: Extent, most_bytes: Option<u64>) -> DrillDoc {
+async fn held(studio: &Studio, extent: Extent, most_bytes: Option<u64>) -> DrillResult {
     let (reporter, _reports) = Reporter::new(Duration::from_millis(100));
     let request = DrillOptions {
         without: Site::new("Moon").unwrap(),

@@ -13,7 +13,7 @@ use safelight_engine::Engine;
 use safelight_proto::id::{NodeId, RollId, ShootId};
 use safelight_proto::vocabulary::Rule;
 
-use super::card::{CardVerdict, ON_A_LEAVING_DRIVE, files_of, judge, judge_shards};
+use super::card::{CardVerdict, files_of, judge, judge_by_records};
 use super::error::IngestError;
 use super::{Ingest, Wait};
 use crate::context::{Library, StoredCard};
@@ -84,13 +84,14 @@ pub async fn protect(
     request: &Ingest,
     reporter: &Reporter,
 ) -> Result<Protection, Failure> {
-    let CardVerdict { verdict, may_format, .. } = wait_for(engine, files, request.wait, reporter).await?;
-    let reached = request.wait == Wait::Stored || verdict == Verdict::Safe;
+    let judged = wait_for(engine, files, request.wait, reporter).await?;
+    let verdict = judged.verdict();
+    let reached = request.wait == Wait::Stored || verdict.is_safe();
     if request.by_listing {
         return Ok(Protection { verdict, reached, may_format: false });
     }
-    let shoot = judge_shards(engine, &mut files_of(engine, shoot, u64::MAX).await?).await?;
-    Ok(Protection { verdict: verdict.max(shoot.verdict), reached, may_format })
+    let shoot = judge_by_records(engine, &mut files_of(engine, shoot, u64::MAX).await?).await?;
+    Ok(Protection { verdict: verdict.max(shoot.verdict()), reached, may_format: judged.may_format() })
 }
 
 async fn wait_for(
@@ -105,10 +106,10 @@ async fn wait_for(
     loop {
         let judged = judge(engine, &mut files).await?;
         failed_check_at = failed_check_at.or_else(|| judged.failed_check.then(Instant::now));
-        let awaits_drive = judged.verdict == Verdict::Safe
-            && !judged.may_format
+        let awaits_drive = judged.verdict().is_safe()
+            && !judged.may_format()
             && failed_check_at.is_some_and(|at| at.elapsed() < PATIENCE_WITH_DRIVE);
-        let (asked, rolls, verdict) = (Arc::clone(engine), judged.rolls.clone(), judged.verdict);
+        let (asked, rolls, verdict) = (Arc::clone(engine), judged.rolls.clone(), judged.verdict());
         let now = engine.core.ask(move |node| standing(node, &asked, rolls)).await?;
         // A vault sees only what others have checked, and a studio may better what it laid out.
         let is_moving = !engine.has_reading_key()
@@ -117,25 +118,22 @@ async fn wait_for(
             && motion.goes_on([now.pending, 0]);
         hopeless_since =
             (verdict == Verdict::AtRisk && !is_moving).then(|| hopeless_since.unwrap_or_else(Instant::now));
-        let patience = if judged.missing > 0 { PATIENCE_WITH_MISSING } else { PATIENCE };
+        let patience = if judged.missing() > 0 { PATIENCE_WITH_MISSING } else { PATIENCE };
         let may_change = verdict == Verdict::CatchingUp
             || awaits_drive
             || (verdict == Verdict::AtRisk && is_moving)
             || hopeless_since.is_some_and(|since| since.elapsed() < patience);
         if wait == Wait::Stored || !may_change {
-            if judged.missing > 0 {
-                let files = counted(judged.missing, "of these files was", "of these files were");
+            if judged.missing() > 0 {
+                let files = counted(judged.missing(), "of these files was", "of these files were");
                 let how = if engine.has_reading_key() { "deleted" } else { "moved or deleted" };
                 reporter.notice(format!("{files} {how} meanwhile: keep the card."));
             }
-            judged.lacks_originals.iter().for_each(|why| reporter.notice(why.clone()));
-            if judged.needs_leaving_drive {
-                reporter.notice(ON_A_LEAVING_DRIVE);
-            }
-            if let Some(absent) = waits_for(&now.absent).filter(|_| verdict != Verdict::Safe) {
+            judged.notices().into_iter().for_each(|why| reporter.notice(why));
+            if let Some(absent) = waits_for(&now.absent).filter(|_| !verdict.is_safe()) {
                 reporter.notice(format!("The shoot is not safe yet: it {absent}."));
             }
-            if now.unaccepted > 0 && verdict != Verdict::Safe {
+            if now.unaccepted > 0 && !verdict.is_safe() {
                 reporter.notice(waits_for_a_studio(now.unaccepted, engine.has_reading_key()));
             }
             if wait == Wait::Safe

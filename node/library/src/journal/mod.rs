@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::sync::Arc;
 
-use safelight_common::{Failure, Verdict, wall_millis};
+use safelight_common::{Failure, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_folders::history::{History, changes, latest_at};
@@ -30,7 +30,6 @@ use tokio::sync::Mutex;
 
 use crate::catalogs::local_catalogs_by_id;
 use crate::ingest::{Shoot, find_or_name, new_rng};
-use crate::moments::verdict_of_pages;
 use crate::rewrite::store_list;
 use crate::store::with_store;
 
@@ -331,11 +330,4 @@ pub async fn mend(engine: &Arc<Engine>) -> Result<(), Failure> {
         }
     }
     Ok(())
-}
-
-/// How well the pages from before a time meet the library's rule.
-pub fn verdict(node: &Node, before_ms: u64) -> Verdict {
-    verdict_of_pages(node, |roll| {
-        node.manifest().roll_timestamp(roll).is_some_and(|time| time.millis() < before_ms)
-    })
 }

@@ -4,6 +4,6 @@
 
 pub(crate) mod card;
 pub mod check;
+pub mod evidence;
 pub(crate) mod find;
 mod log;
-pub mod verdict;

@@ -33,8 +33,8 @@ pub fn page(document: &IngestDoc) -> String {
     text.push_str(match (document.stored, document.verdict) {
         (false, _) => "NOT STORED. Keep the cards.\n",
         (true, _) if document.safe_to_format => "SAFE TO FORMAT: all of it is protected. You can format the cards.\n",
-        (true, Verdict::Safe) if has_card_to_keep => "What is stored is safe.\n",
-        (true, Verdict::Safe) => {
+        (true, Verdict::Safe { .. }) if has_card_to_keep => "What is stored is safe.\n",
+        (true, Verdict::Safe { .. }) => {
             "Stored on this computer. Do NOT format yet: some drives that keep it have not answered lately.\n\
              Next: see which ones with `safelight status`. Once they are back, take the card in again\n"
         }
@@ -104,7 +104,7 @@ mod tests {
 
     #[test]
     fn a_card_to_keep_has_the_last_line_whatever_the_verdict() {
-        for verdict in [Verdict::Safe, Verdict::CatchingUp, Verdict::AtRisk, Verdict::Lost] {
+        for verdict in ["safe", "catching-up", "at-risk", "lost"] {
             let fields = json!({
                 "shoot": "Smith", "files_new": 1, "files_known": 0, "files_failed": [], "bytes": 9, "rolls": [],
                 "stored": true, "verdict": verdict, "safe_to_format": false,

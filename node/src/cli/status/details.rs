@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use safelight_commands::overview::document::{StatusDoc, TransferDoc};
 use safelight_commands::overview::nodes::{NodeDoc, NodeState};
-use safelight_common::Verdict;
 use safelight_common::units::{about, bytes, counted, moment, plain};
 use safelight_library::shoots;
 
@@ -33,7 +32,7 @@ pub fn details(document: &StatusDoc) -> String {
     }
     text.push_str(&format!("\nPlaces\n{}", places(document)));
     text.push_str(&drill::drills(document));
-    text.extend(document.risk.as_ref().map(|of| risk::risk(of, document.verdict == Verdict::Safe)));
+    text.extend(document.risk.as_ref().map(|of| risk::risk(of, document.verdict.is_safe())));
     text.extend(document.phrase.as_ref().map(|phrase| match &phrase.checked {
         Some(at) => format!("\nYour 24 words were last checked {}.\n", moment(at)),
         None => {

@@ -8,6 +8,7 @@ mod silence;
 use std::time::Duration;
 
 use clap::Args;
+use safelight_commands::overview::concerns;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::status::Status;
 use safelight_common::units::{about, bytes, counted, plain};
@@ -54,8 +55,8 @@ pub(super) fn page(document: &StatusDoc) -> String {
         );
     }
     text.push_str(&silence::silent(document));
-    let mut troubled: Vec<_> =
-        document.shoots.iter().filter(|shoot| shoot.verdict != Verdict::Safe).collect();
+    text.push_str(&silence::reliance(document));
+    let mut troubled: Vec<_> = document.shoots.iter().filter(|shoot| !shoot.verdict.is_safe()).collect();
     // What one remedy helps stands together, and it is said once.
     troubled
         .sort_by_key(|shoot| (std::cmp::Reverse(shoot.verdict), shoot.remedy.as_deref(), shoot.eta_seconds));
@@ -86,24 +87,25 @@ pub(super) fn in_full(document: &StatusDoc) -> String {
 fn sentence(document: &StatusDoc) -> String {
     let all = document.shoots.len() as u64;
     let count = |verdict| document.shoots.iter().filter(|shoot| shoot.verdict == verdict).count() as u64;
-    let (safe, lost, risk) = (count(Verdict::Safe), count(Verdict::Lost), count(Verdict::AtRisk));
+    let safe = document.shoots.iter().filter(|shoot| shoot.verdict.is_safe()).count() as u64;
+    let lost = count(Verdict::Lost);
+    let risk = count(Verdict::AtRisk);
     let files: u64 = document.shoots.iter().map(|shoot| shoot.files).sum();
     let size: u64 = document.shoots.iter().map(|shoot| shoot.bytes).sum();
     let what = format!("{}, {}", counted(files, "file", "files"), bytes(size));
     let shoots = counted(all, "shoot", "shoots");
+    // Files that are not backed up have their own lines above the headline.
+    let concern = document.concerns.iter().find(|concern| !concern.is_backlog());
+    if let Some(concern) = concern.filter(|concern| concern.cause != concerns::SHOOTS) {
+        let label = if concern.verdict >= Verdict::AtRisk { "AT RISK" } else { "NOT SAFE YET" };
+        let stored = if all > 0 { format!(" Safe: {safe} of {shoots}.") } else { String::new() };
+        return format!("{label}: {}.{stored}", plain(&concern.summary));
+    }
     match (all, lost, risk) {
-        (_, 0, 0) if document.has_unknown_work() => {
-            "AT RISK: a bucket holds work that your library does not have.".into()
+        // A node of an earlier version lists no concerns.
+        _ if safe == all && !document.verdict.is_safe() && !document.has_backlog() => {
+            "NOT SAFE: see the warnings below.".into()
         }
-        (_, 0, 0) if document.has_unknown_cargo => {
-            "AT RISK: a carried drive holds work that your library does not have.".into()
-        }
-        (_, 0, 0) if document.has_cut_off_vault => {
-            "AT RISK: a computer that is shut out may hold work that your library does not have.".into()
-        }
-        (_, 0, 0) if !document.unreadable.is_empty() => format!(
-            "AT RISK: this computer cannot read some of its settings or history. Safe: {safe} of {shoots}."
-        ),
         (0, _, _) => "No photos yet. Take some in: safelight ingest CARD --shoot NAME".into(),
         _ if safe == all && document.has_backlog() => {
             format!("What the library has is protected ({shoots}, {what}).")

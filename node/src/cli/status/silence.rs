@@ -1,7 +1,6 @@
 //! Who and what does not answer.
 
 use safelight_commands::overview::document::{LastAnswerDoc, SilentDoc, SilentKind, StatusDoc};
-use safelight_common::Verdict;
 use safelight_common::units::{moment, plain};
 
 /// Silent computers and drives that are told one by one.
@@ -34,7 +33,7 @@ pub fn silent(document: &StatusDoc) -> String {
     if silent.len() > MAX_TOLD {
         text.push_str(&format!("  and {} more\n", silent.len() - MAX_TOLD));
     }
-    let safe = document.shoots.iter().filter(|shoot| shoot.verdict == Verdict::Safe);
+    let safe = document.shoots.iter().filter(|shoot| shoot.verdict.is_safe());
     let (all, weaker) = (safe.clone().count(), safe.filter(|shoot| !shoot.safe_without_silent).count());
     let without = if silent.len() == 1 { "it" } else { "them" };
     match (all, weaker) {
@@ -42,6 +41,17 @@ pub fn silent(document: &StatusDoc) -> String {
         (_, 0) => text.push_str(&format!("  What is safe stays safe without {without}.\n")),
         (1, _) => text.push_str(&format!("  Without {without} your shoot would not be safe.\n")),
         (_, _) => text += &format!("  Without {without} {weaker} of {all} safe shoots would not be safe.\n"),
+    }
+    text
+}
+
+/// One line for each computer or drive that "safe" depends on, with the date by which it has to be back.
+pub fn reliance(document: &StatusDoc) -> String {
+    let all = &document.relies_on;
+    let mut text: String =
+        all.iter().take(MAX_TOLD).map(|one| format!("  {}\n", plain(&one.sentence()))).collect();
+    if all.len() > MAX_TOLD {
+        text += &format!("  and on {} more: safelight status --json\n", all.len() - MAX_TOLD);
     }
     text
 }

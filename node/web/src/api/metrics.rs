@@ -6,7 +6,6 @@ use chrono::DateTime;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::NodeState;
 use safelight_commands::overview::volumes::{VolumeDoc, VolumeState};
-use safelight_common::Verdict;
 use safelight_engine::tasks::WorkerState;
 
 /// The media type of Prometheus' text format.
@@ -49,7 +48,7 @@ pub fn page(status: &StatusDoc) -> String {
     page.metric("safelight_info", "The program that answers.")
         .value(&[("version", env!("CARGO_PKG_VERSION"))], 1);
     page.metric("safelight_all_safe", "1 while every shoot is safe and no file waits to be backed up.")
-        .value(&[], u8::from(status.verdict == Verdict::Safe));
+        .value(&[], u8::from(status.verdict.is_safe()));
     let about = "Files that were handed to this computer and are not in the library.";
     page.metric("safelight_files_not_backed_up", about).value(&[], status.not_backed_up.files);
     shoots(&mut page, status);
@@ -79,13 +78,8 @@ pub fn page(status: &StatusDoc) -> String {
 
 fn shoots(page: &mut Page, status: &StatusDoc) {
     let mut shoots = page.metric("safelight_shoots", "Shoots by what their rule comes to.");
-    for (verdict, word) in [
-        (Verdict::Safe, "safe"),
-        (Verdict::CatchingUp, "catching-up"),
-        (Verdict::AtRisk, "at-risk"),
-        (Verdict::Lost, "lost"),
-    ] {
-        let count = status.shoots.iter().filter(|shoot| shoot.verdict == verdict).count();
+    for word in ["safe", "catching-up", "at-risk", "lost"] {
+        let count = status.shoots.iter().filter(|shoot| shoot.verdict.word() == word).count();
         shoots.value(&[("verdict", word)], count);
     }
     let files: u64 = status.shoots.iter().map(|shoot| shoot.files).sum();

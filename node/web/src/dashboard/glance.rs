@@ -59,12 +59,11 @@ async fn look(app: &Arc<App>, before: Option<Arc<Glance>>) -> Result<Glance, Fai
     let app = Arc::clone(app);
     let glance = blocking(move || {
         let stamps = facts::shoot_stamps(&app);
-        let stamps: HashMap<_, _> = stamps.iter().map(|(doc, stamp)| (&doc.id, stamp)).collect();
         let known = before.iter().flat_map(|glance| &glance.shoots).filter(|shoot| shoot.summary.is_some());
         let known: HashMap<_, _> = known.map(|shoot| (shoot.doc.name.as_deref(), shoot)).collect();
         let mut buffer = Vec::new();
         let shoot = |doc: Arc<ShootDoc>| {
-            let ShootStamp { index, added_ms } = stamps.get(&doc.id).copied().cloned().unwrap_or_default();
+            let ShootStamp { index, added_ms } = stamps.get(&doc.id).cloned().unwrap_or_default();
             let known = known.get(&doc.name.as_deref());
             let of = |known: &&Shoot| (known.index.clone(), known.summary.clone());
             // No index is made here: after a recovery the verdict would have to wait for all of them.

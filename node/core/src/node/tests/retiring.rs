@@ -10,7 +10,7 @@ use crate::place::Verdict;
 const LEAVERS: [fn() -> Leaver; 2] = [|| Leaver::Node(id(2)), || Leaver::Volume(volume(3))];
 
 /// Node 4 has taken over from node 2, which still has its shard on volume 3.
-fn replaced(what: Leaver) -> World {
+pub(super) fn replaced(what: Leaver) -> World {
     let mut world = three_sites();
     ingested(&mut world, 1, 84, 1);
     newcomer(&mut world, 4, 5, Media::Nas, "office");

@@ -29,14 +29,19 @@ impl State {
 
     /// Whether the library needs nothing of `node` any more: none of its files or drives, and no bucket that it tends.
     pub(super) fn can_go(&self, node: &NodeId) -> bool {
-        let own = self.manifest().each_volume().filter(|(host, info)| {
+        !self.may_have_backlog(node)
+            && self.volumes_that_depend_on(node).all(|volume| {
+                self.is_given_up(&volume) || self.is_leaving(&volume) && !self.is_missed(&volume)
+            })
+    }
+
+    /// The drives of `node`, and the buckets that it hosts.
+    pub(crate) fn volumes_that_depend_on(&self, node: &NodeId) -> impl Iterator<Item = VolumeId> {
+        let own = self.manifest().each_volume().filter(move |(host, info)| {
             let is_tended = info.bucket.as_ref().is_some_and(|bucket| bucket.tender == *node);
             host == node || is_tended && !self.manifest().is_lost(host)
         });
-        !self.may_have_backlog(node)
-            && own
-                .map(|(_, info)| &info.volume)
-                .all(|volume| self.is_given_up(volume) || self.is_leaving(volume) && !self.is_missed(volume))
+        own.map(|(_, info)| info.volume)
     }
 
     /// Whether `node` has yet to confirm that the library has all of its files.

@@ -79,9 +79,19 @@ impl State {
     /// then it is the node, not the line.
     pub(crate) fn is_within(&self, grace: Grace, who: &NodeId) -> bool {
         let away = self.presence().away_for(who, self.now());
+        away < grace.node.min(grace.site) || away < self.grace_of(grace, who)
+    }
+
+    fn grace_of(&self, grace: Grace, who: &NodeId) -> u64 {
         let site = |node| self.manifest().members().get(node).map(|member| &member.site);
-        let site_answers = || self.near().any(|near| site(near) == site(who));
-        away < grace.node.min(grace.site) || away < if site_answers() { grace.node } else { grace.site }
+        if self.near().any(|near| site(near) == site(who)) { grace.node } else { grace.site }
+    }
+
+    /// The time at which the silent node `who` stops counting if this one keeps running, milliseconds since 1970.
+    pub(crate) fn expected_until(&self, grace: Grace, who: &NodeId) -> u64 {
+        let left = self.grace_of(grace, who).saturating_sub(self.presence().away_for(who, self.now()));
+        let overdue_at = self.last_answer(who).map(|wall| wall.saturating_add(grace.node.max(grace.site)));
+        self.now().wall.saturating_add(left).min(overdue_at.unwrap_or(u64::MAX))
     }
 
     /// Whether `who` has been silent for longer than any `grace` by the calendar. Repairs wait in running time, but a node that

@@ -56,6 +56,15 @@ impl State {
         credible(verified.max(info.since)).saturating_add(TRUST_PERIOD_MS)
     }
 
+    /// The time at which a silent `volume` stops counting for verdicts if nothing changes, milliseconds since 1970.
+    pub(crate) fn counts_until(&self, volume: &VolumeId) -> u64 {
+        let Some((host, info)) = self.manifest().volume(volume) else { return 0 };
+        let grace = self.grace();
+        let of_drive = if info.absent == 0 { u64::MAX } else { self.trusted_until(grace, &host, info) };
+        let of_host = if self.is_near(&host) { u64::MAX } else { self.expected_until(grace, &host) };
+        of_drive.min(of_host)
+    }
+
     /// Whether this node, which has `volume` open, is to say again that it is here: another has said so since, and has not
     /// got it any more, or cannot be asked, or is a vault where this is a studio. Two that both have it let it be.
     pub fn may_claim(&self, volume: &VolumeId) -> bool {

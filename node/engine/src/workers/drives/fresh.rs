@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use futures::future::{join, join_all};
 use safelight_core::event::Event;
+use safelight_core::safety::DriveCheck;
 use safelight_drive::Unavailable;
 use safelight_drive::volumes::timeout::DRIVE_TIMEOUT;
 use safelight_net::Channel;
@@ -27,26 +28,18 @@ const PEER_TIMEOUT: Duration = FULLY.saturating_add(Duration::from_secs(3));
 const FOR_A_PEER: Duration = Duration::from_secs(300);
 const CLOSING_POLL: Duration = Duration::from_millis(20);
 
-/// The peers that failed a full check. No card may be formatted by their drives.
-#[derive(Debug, Clone, Default)]
-pub struct Unconfirmed {
-    pub all: BTreeSet<NodeId>,
-    /// Those of them that refused, so that waiting does not help.
-    pub unable: BTreeSet<NodeId>,
-}
-
 /// Has all drives within reach checked, and waits briefly for the core to know the results.
 pub async fn refresh(engine: &Arc<Engine>) {
     join(own_drives(engine, Depth::Presence, BRIEFLY), peers(engine, Depth::Presence, BRIEFLY)).await;
 }
 
 /// The same before a card is formatted or originals are removed: looks for every shard's file, and waits for every result.
-pub async fn refresh_fully(engine: &Arc<Engine>) -> Unconfirmed {
+pub async fn refresh_fully(engine: &Arc<Engine>) -> DriveCheck {
     let (_, late) =
         join(own_drives(engine, Depth::Files, FULLY), peers(engine, Depth::Files, PEER_TIMEOUT)).await;
     // A refusal outlasts the connection: leaving must not make a node count again.
     let unable = refused(engine, Depth::Files);
-    Unconfirmed { all: &late | &unable, unable }
+    DriveCheck { unconfirmed: &late | &unable, unable }
 }
 
 /// The peers that said at their last [`refresh`] that they cannot report on their drives.

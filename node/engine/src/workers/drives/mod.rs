@@ -22,12 +22,10 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use safelight_common::notice::public;
 use safelight_common::{Failure, Signal, notice, timing};
-use safelight_core::event::Event;
 use safelight_drive::volumes::timeout::DRIVE_TIMEOUT;
 use safelight_drive::volumes::{State, is_same_folder, mounts};
 use safelight_drive::{DriveAnswer, DriveError, FsVolume, Unavailable};
 use safelight_proto::id::VolumeId;
-use safelight_proto::record::{Body, Leaver, Retired};
 use tokio::time::timeout;
 
 use self::listing::Listing;
@@ -37,8 +35,8 @@ use crate::context::Engine;
 use crate::driver::Stopped;
 use crate::tasks::{Job, Next, Tasks, Worker};
 
-pub use self::fresh::{Unconfirmed, recount, refresh, refresh_fully, unable_to_report};
 pub(crate) use self::fresh::{check_presence, depth_asked, report};
+pub use self::fresh::{recount, refresh, refresh_fully, unable_to_report};
 pub use self::open::{Claim, eject, open, user_elsewhere};
 pub(crate) use self::tell::publish;
 
@@ -182,15 +180,9 @@ async fn check(engine: Arc<Engine>, id: VolumeId) -> Result<(), Stopped> {
         None => seek(&engine, id).await?,
     }
     let Some(volume) = engine.volumes.get(&id) else { return Ok(()) };
-    let given_up = engine.core.ask(move |node| node.is_given_up(&id)).await?;
     // Within the turn, or this could overwrite the record of an eject.
     tell::volume(&engine, &volume).await?;
     drop(turn);
-    if given_up {
-        // It is here after all, and stays.
-        let stays = Body::Retired(Retired { what: Leaver::Volume(id), retired: false });
-        engine.core.mention(Event::Say(vec![stays])).await?;
-    }
     if engine.volumes.intake(&id).is_some_and(|intake| intake.is_due()) {
         drop(tokio::spawn(intake::take_in(Arc::clone(&engine), id)));
     }

@@ -3,7 +3,8 @@
 //! Only that computer can tell. So the drive waits until the library has been heard, and yields whenever that computer turns
 //! out to have the original, also to a vault and weeks later.
 
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use safelight_common::notice::public;
@@ -141,21 +142,14 @@ pub fn is_any_unknown(engine: &Engine) -> bool {
 }
 
 /// One warning for each drive from another computer that is about to be looked through. One that stays away is missed like any other.
-pub fn unread(engine: &Engine) -> Vec<Notice> {
+pub fn unread(engine: &Engine) -> BTreeMap<VolumeId, PathBuf> {
     let is_starting = engine.volumes.started.elapsed() < 2 * timing().drive_claim;
     let unread = engine.volumes.all().into_iter().filter(|(id, (_, state))| {
         Strays::on(engine, *id).is_unread
             && !matches!(origin(engine, *id), Origin::Copy { .. })
             && (is_starting || !matches!(state, State::Unavailable(_)))
     });
-    let warning = |path: &Path| {
-        notice!(
-            "drive-unread",
-            "{} is still being checked for work that your library does not know",
-            public(&path.display())
-        )
-    };
-    unread.map(|(_, (path, _))| warning(&path)).collect()
+    unread.map(|(id, (path, _))| (id, path)).collect()
 }
 
 /// One warning for each copy that is plugged in.

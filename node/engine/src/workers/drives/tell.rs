@@ -10,7 +10,7 @@ use safelight_drive::FsVolume;
 use safelight_drive::folder::marker::Marker;
 use safelight_proto::id::VolumeId;
 use safelight_proto::limit;
-use safelight_proto::record::{Body, VolumeInfo};
+use safelight_proto::record::{Body, Leaver, Retired, VolumeInfo};
 
 use super::strays::has_strays;
 use crate::context::Engine;
@@ -80,6 +80,7 @@ pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Resu
 /// capacity follows the free room.
 pub(crate) async fn publish(engine: &Engine, info: VolumeInfo, has_limit: bool) -> Result<(), Stopped> {
     let (id, capacity) = (info.volume, info.capacity);
+    let is_drive = info.bucket.is_none();
     let told = move |node: &Node| node.manifest().volume(&id).map_or(0, |(_, info)| info.inbox);
     let asked = engine.core.ask(move |node| {
         (node.refuses(&id), node.bytes_awaiting_consent(&id), told(node), node.initial_acceptances())
@@ -108,7 +109,11 @@ pub(crate) async fn publish(engine: &Engine, info: VolumeInfo, has_limit: bool) 
     if !news && !mine {
         return Ok(());
     }
-    let said = opening.into_iter().flatten().chain([body]).collect();
+    // A drive that was given up is here after all, and stays. Both records go into one step: a drive that is present and still
+    // marked as leaving, with no shards counted yet, would be listed as retired.
+    let is_back = is_drive && engine.core.ask(move |node| node.is_given_up(&id)).await?;
+    let stays = is_back.then_some(Body::Retired(Retired { what: Leaver::Volume(id), retired: false }));
+    let said = opening.into_iter().flatten().chain(stays).chain([body]).collect();
     engine.core.mention(Event::Say(said)).await
 }
 

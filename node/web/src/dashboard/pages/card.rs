@@ -5,7 +5,7 @@ use std::time::Duration;
 use maud::{Markup, html};
 use safelight_common::Notice;
 use safelight_common::units::{about, bytes, counted, moment, number, rfc3339};
-use safelight_library::ingest::card::{CardVerdict, ON_A_LEAVING_DRIVE, judge};
+use safelight_library::ingest::card::{CardVerdict, judge};
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::{COPIED, PROTECTING};
 use safelight_library::restore::document::FailedFileDoc;
@@ -76,7 +76,8 @@ fn under_way(which: &str, now: &JobDoc) -> Markup {
 }
 
 fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again: Markup) -> Markup {
-    let is_safe = judged.may_format;
+    let is_safe = judged.may_format();
+    let notices = judged.notices();
     let problems: Vec<_> = done.sources.iter().filter_map(|source| source.problem.as_ref()).collect();
     let is_whole = done.stored && done.files_failed.is_empty() && problems.is_empty();
     let light = |is_on| if is_on { Light::On } else { Light::Off };
@@ -96,12 +97,10 @@ fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again
         section.card.stack {
             (lights(light(is_whole), light(is_whole && is_safe)))
             @for problem in problems { (paragraph(problem)) }
-            @if judged.missing > 0 {
-                p { (counted(judged.missing, "file of this card was", "files of this card were")) " deleted from the library since." }
-            } @else if let Some(why) = &judged.lacks_originals {
-                (advised(why, true, false))
-            } @else if judged.needs_leaving_drive {
-                p { (ON_A_LEAVING_DRIVE) }
+            @if judged.missing() > 0 {
+                p { (counted(judged.missing(), "file of this card was", "files of this card were")) " deleted from the library since." }
+            } @else if !notices.is_empty() {
+                @for why in &notices { (advised(why, true, false)) }
             } @else if is_whole && !is_safe {
                 p { "The " a href="/" { "overview" } " says what is missing. This light turns green by itself." }
             }

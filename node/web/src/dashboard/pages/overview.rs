@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 use safelight_commands::accounts::Role;
+use safelight_commands::overview::concerns::{self, ConcernDoc};
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::NodeState;
 use safelight_commands::overview::volumes::VolumeState;
@@ -14,6 +15,7 @@ use safelight_library::shoots::ShootDoc;
 use super::{checklist, job, line, moving, places, protect, room, shoots, to_do};
 use crate::dashboard::glance::{Glance, Shoot};
 use crate::dashboard::page::{Page, Shown};
+use crate::notice::sentence;
 use crate::widgets::{Tone, files_and_bytes, reloading, verdict_words};
 
 const LATEST_SHOOTS: usize = 4;
@@ -30,14 +32,8 @@ struct Sentence {
 
 pub async fn overview(page: Page) -> Shown {
     let glance = page.glance().await?;
-    let sentence = match page.is_vault() {
-        true => of_vault(&page, &glance.status),
-        false => with_uploads(&page, of_library(&glance)),
-    };
-    let Sentence { tone, lead, answer, about } = with_other_backlogs(
-        &glance.status,
-        with_backlog(&glance.status, with_unreadable(&glance.status, sentence)),
-    );
+    let Sentence { tone, lead, answer, about } =
+        if page.is_vault() { vault_headline(&page, &glance.status) } else { headline(&page, &glance) };
     let latest: Vec<&Shoot> =
         glance.shoots.iter().take(if page.is_vault() { 0 } else { LATEST_SHOOTS }).collect();
     let covers = shoots::covers(&page, &latest).await?;
@@ -49,6 +45,7 @@ pub async fn overview(page: Page) -> Shown {
             section.verdict.large.(tone) {
                 h1 { (lead) " " em { (answer) } "." }
                 p { (about) }
+                @for reliance in glance.status.relies_on.iter().filter(|_| !page.is_vault()).take(MAX_NAMED) { small { (reliance.sentence()) } }
                 @if let Some(files) = StatusDoc::without_originals(glance.shoots.iter().map(|shoot| &shoot.doc)) { small { (files) } }
                 (line::resume(&page, &glance.status))
                 @if latest.is_empty() && !page.is_vault() && page.visitor.role >= Role::Assistant {
@@ -82,7 +79,35 @@ pub async fn overview(page: Page) -> Shown {
     page.show_with(&format!("{lead} {answer}"), reloading(60), body)
 }
 
-fn of_library(Glance { status, shoots }: &Glance) -> Sentence {
+/// Chooses the concern that the headline is about. Only a library without any gets the green sentence.
+fn headline(page: &Page, glance: &Glance) -> Sentence {
+    let status = &glance.status;
+    let Some(worst) = status.concerns.first() else { return of_shoots(glance) };
+    let is_alone = status.last_answer.is_some() && !glance.shoots.is_empty();
+    // While everything is being copied, files that are not in the library at all matter most.
+    let unstored =
+        status.concerns.iter().find(|concern| concern.is_backlog() || concern.cause == concerns::UPLOADS);
+    let concern = unstored.filter(|_| worst.verdict == Verdict::CatchingUp).unwrap_or(worst);
+    if is_alone || concern.cause == concerns::SHOOTS {
+        of_shoots(glance)
+    } else {
+        of_concern(page, status, concern)
+    }
+}
+
+/// A vault's page is about the vault, unless work is stranded somewhere.
+fn vault_headline(page: &Page, status: &StatusDoc) -> Sentence {
+    let own = of_vault(page, status);
+    let is_shown = |concern: &&ConcernDoc| {
+        concern.cause != concerns::SHOOTS && (concern.verdict >= Verdict::AtRisk || concern.is_backlog())
+    };
+    match status.concerns.iter().find(is_shown) {
+        Some(concern) if own.tone != Tone::Risk => of_concern(page, status, concern),
+        _ => own,
+    }
+}
+
+fn of_shoots(Glance { status, shoots }: &Glance) -> Sentence {
     let docs = || shoots.iter().map(|shoot| &shoot.doc);
     let count = |is: &dyn Fn(&ShootDoc) -> bool| docs().filter(|shoot| is(shoot)).count() as u64;
     let all = counted(shoots.len() as u64, "shoot", "shoots");
@@ -99,7 +124,7 @@ fn of_library(Glance { status, shoots }: &Glance) -> Sentence {
         );
         return Sentence { tone: Tone::Risk, lead: "No other computer".into(), answer: "answers", about };
     }
-    let worst = docs().map(|shoot| shoot.verdict).max().unwrap_or(Verdict::Safe);
+    let worst = status.verdict;
     let more = match (worst, count(&|shoot| !shoot.readable_now)) {
         (Verdict::Lost, _) => {
             "Some photos are on no known drive. Keep every card and every old drive.".into()
@@ -109,9 +134,9 @@ fn of_library(Glance { status, shoots }: &Glance) -> Sentence {
         }
         (Verdict::AtRisk, _) => "Every photo can still be read. Keep the cards.".into(),
         (Verdict::CatchingUp, _) => "Keep the cards until all are safe.".into(),
-        (Verdict::Safe, _) => match count(&|shoot| shoot.sites.iter().any(|site| !site.survives)) {
+        (Verdict::Safe { .. }, _) => match count(&|shoot| shoot.sites.iter().any(|site| !site.survives)) {
             0 if count(&|shoot| !shoot.safe_without_silent) > 0 => {
-                "That counts on what does not answer right now.".into()
+                "Some copies are on a computer or drive that is offline.".into()
             }
             0 => {
                 format!("Any one place can be lost and every file comes back. {}", last_drill(&status.drills))
@@ -120,7 +145,7 @@ fn of_library(Glance { status, shoots }: &Glance) -> Sentence {
         },
     };
     let lead = match worst {
-        Verdict::Safe => "Every shoot is".into(),
+        Verdict::Safe { .. } => "Every shoot is".into(),
         worst => counted(count(&|shoot| shoot.verdict == worst), "shoot is", "shoots are"),
     };
     let (tone, answer) = match verdict_words(worst) {
@@ -130,64 +155,46 @@ fn of_library(Glance { status, shoots }: &Glance) -> Sentence {
     Sentence { tone, lead, answer, about: format!("{all}, {size}. {more}") }
 }
 
-fn with_unreadable(status: &StatusDoc, sentence: Sentence) -> Sentence {
-    if status.unreadable.is_empty() || sentence.tone == Tone::Risk {
-        return sentence;
-    }
-    let about = "It cannot read some of its settings or history. Stored photos are not harmed.".into();
-    Sentence { tone: Tone::Risk, lead: "This computer".into(), answer: "needs you", about }
-}
-
-/// Files that are not in the library come first, unless what is in it is in danger.
-fn with_backlog(status: &StatusDoc, sentence: Sentence) -> Sentence {
-    let outside = [
-        (status.has_unknown_work(), "Some work is", "only in a bucket", "the bucket"),
-        (status.has_unknown_cargo, "Some work is", "only on a carried drive", "that drive"),
-        (status.has_cut_off_vault, "Some work may be", "only on a shut-out computer", "its drives"),
-    ];
-    if let Some((_, lead, answer, what)) = outside.into_iter().find(|(applies, ..)| *applies)
-        && sentence.tone != Tone::Risk
-    {
-        let about = format!("Keep {what}, and see below how to bring that work back.");
-        return Sentence { tone: Tone::Risk, lead: lead.into(), answer, about };
-    }
-    let backlog = &status.not_backed_up;
-    if backlog.files == 0 || sentence.tone == Tone::Risk {
-        return sentence;
-    }
-    let (tone, lead) = (verdict_words(backlog.verdict()).0, counted(backlog.files, "file is", "files are"));
-    let about = "Keep the originals. Your library does not have the files below.".into();
-    Sentence { tone, lead, answer: "not backed up", about }
-}
-
-/// Names the other studio that is worst off, unless the sentence is as grave already.
-fn with_other_backlogs(status: &StatusDoc, sentence: Sentence) -> Sentence {
-    let worst = status.not_backed_up_elsewhere.iter().max_by_key(|other| other.verdict());
-    let Some(other) = worst else { return sentence };
-    let tone = verdict_words(other.verdict()).0;
-    if sentence.tone == Tone::Risk || sentence.tone == tone {
-        return sentence;
-    }
-    let when = if other.online { "has" } else { "last had" };
-    let lead = format!("{} {when} {}", other.name, counted(other.files, "file", "files"));
-    Sentence {
-        tone,
-        lead,
-        answer: "not backed up",
-        about: "Keep the originals, and see below what to do.".into(),
-    }
-}
-
-/// Received files count in the verdict only once they are late.
-fn with_uploads(page: &Page, sentence: Sentence) -> Sentence {
-    let landing = page.app().landing();
-    let waiting = landing.waiting(|_| true);
-    if waiting == 0 || sentence.tone == Tone::Risk {
-        return sentence;
-    }
-    let tone = if landing.trouble().is_some() { Tone::Risk } else { Tone::Busy };
-    let about = "Keep the originals on the phone until every shoot is safe.".into();
-    Sentence { tone, lead: counted(waiting, "upload is", "uploads are"), answer: "not stored yet", about }
+fn of_concern(page: &Page, status: &StatusDoc, concern: &ConcernDoc) -> Sentence {
+    let keep = |what: &str| format!("Keep {what}, and see below how to bring that work back.");
+    let other = status.not_backed_up_elsewhere.iter().max_by_key(|other| other.needs_owner());
+    let (lead, answer, about) = match (concern.cause.as_str(), other) {
+        (concerns::BACKLOG, _) => (
+            counted(status.not_backed_up.files, "file is", "files are"),
+            "not backed up",
+            "Keep the originals. Your library does not have the files below.".into(),
+        ),
+        (concerns::BACKLOG_ELSEWHERE, Some(other)) => {
+            let when = if other.online { "has" } else { "last had" };
+            (
+                format!("{} {when} {}", other.name, counted(other.files, "file", "files")),
+                "not backed up",
+                "Keep the originals, and see below what to do.".into(),
+            )
+        }
+        (concerns::UPLOADS, _) => (
+            counted(page.app().landing().waiting(|_| true).max(1), "upload is", "uploads are"),
+            "not stored yet",
+            "Keep the originals on the phone until every shoot is safe.".into(),
+        ),
+        (concerns::UNREADABLE, _) => (
+            "This computer".into(),
+            "needs you",
+            "It cannot read some of its settings or history. Stored photos are not harmed.".into(),
+        ),
+        (concerns::WORK_IN_BUCKET, _) => ("Some work is".into(), "only in a bucket", keep("the bucket")),
+        (concerns::WORK_ON_CARRIER, _) => {
+            ("Some work is".into(), "only on a carried drive", keep("that drive"))
+        }
+        (concerns::CUT_OFF_VAULT, _) => {
+            ("Some work may be".into(), "only on a shut-out computer", keep("its drives"))
+        }
+        _ => {
+            let answer = if concern.verdict == Verdict::CatchingUp { "not safe yet" } else { "at risk" };
+            ("Your library is".into(), answer, sentence(&concern.summary).to_string())
+        }
+    };
+    Sentence { tone: verdict_words(concern.verdict).0, lead, answer, about }
 }
 
 fn last_drill(drills: &[CertificateDoc]) -> String {

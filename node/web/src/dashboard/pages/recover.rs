@@ -214,7 +214,7 @@ fn drill(fields: &Fields) -> Asked {
     Ok(Task::shown(format!("Rehearsing the loss of {}", request.without), "/", request, drilled))
 }
 
-fn drilled(drill: &DrillDoc, _: &Page) -> Markup {
+fn drilled(DrillDoc { result: drill, .. }: &DrillDoc, _: &Page) -> Markup {
     let (tone, end) = if drill.passed { (Tone::Safe, "passed") } else { (Tone::Risk, "failed") };
     let tested = counted(drill.files_tested, "file", "files");
     html! {

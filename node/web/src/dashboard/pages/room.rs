@@ -9,7 +9,6 @@ use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::serving::folders::{self, Protected};
 use safelight_commands::thin::{Thin, ThinDoc};
 use safelight_commands::working::{Working, WorkingDoc, WorkingStep};
-use safelight_common::Verdict;
 use safelight_common::units::{bytes, counted, listed};
 use safelight_platform::device::{Space, label};
 
@@ -66,7 +65,7 @@ async fn room(page: Page) -> Shown {
     let (glance, mut jobs) = (page.glance().await?, Vec::new());
     for folder in present(&page) {
         let census = folders::census(page.app(), &folder.path).await?;
-        for shoot in glance.shoots.iter().filter(|shoot| shoot.doc.verdict == Verdict::Safe) {
+        for shoot in glance.shoots.iter().filter(|shoot| shoot.doc.verdict.is_safe()) {
             jobs.extend(
                 census
                     .get(shoot.name())

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use chrono::Datelike;
 use maud::{Markup, html};
 use safelight_commands::find::{Find, FoundDoc};
-use safelight_common::Verdict;
 use safelight_common::units::{counted, number};
 use safelight_library::browse::index::summaries;
 use safelight_library::listing::date::clock;
@@ -54,7 +53,7 @@ fn fits(shoot: &Shoot, query: &Fields) -> bool {
         && !query.has("stars")
         && (!query.has("year") || year(shoot) == query.exact("year"))
         && (!query.has("camera") || cameras(shoot).any(|camera| camera == query.exact("camera")))
-        && (!query.has("unsafe") || shoot.doc.verdict != Verdict::Safe)
+        && (!query.has("unsafe") || !shoot.doc.verdict.is_safe())
 }
 
 fn filters(query: &Fields, glance: &Glance) -> Markup {

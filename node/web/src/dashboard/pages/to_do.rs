@@ -15,7 +15,7 @@ use crate::dashboard::page::Page;
 use crate::dashboard::task::{Asked, Task};
 use crate::fields::Fields;
 use crate::notice::{advised, details, paragraph, sentence};
-use crate::widgets::{item, list, verdict_words};
+use crate::widgets::{Tone, item, list};
 
 /// Different remedies that are shown.
 const MAX_REMEDIES: usize = 5;
@@ -34,7 +34,7 @@ pub fn to_do(page: &Page, glance: &Glance) -> Markup {
     }
     let warnings = Vec::from_iter(status.warnings.iter().filter(|notice| !super::moving::is_step(notice)));
     let failed: Vec<_> = status.drills.iter().filter(|drill| !drill.passed && !page.is_vault()).collect();
-    let is_weaker = |shoot: &&Shoot| shoot.doc.verdict == Verdict::Safe && !shoot.doc.safe_without_silent;
+    let is_weaker = |shoot: &&Shoot| shoot.doc.verdict.is_safe() && !shoot.doc.safe_without_silent;
     let weaker = if page.is_vault() { 0 } else { glance.shoots.iter().filter(is_weaker).count() as u64 };
     html! {
         (unreadable(page, &status.unreadable))
@@ -79,7 +79,7 @@ fn not_backed_up(page: &Page, backlog: &BacklogDoc) -> Markup {
     let more = backlog.files - told.iter().map(|gap| gap.files).sum::<u64>();
     html! {
         @if backlog.files > 0 {
-            section.card.stack.(verdict_words(backlog.verdict()).0) {
+            section.card.stack.(if backlog.files > backlog.under_way { Tone::Risk } else { Tone::Busy }) {
                 h2 { "Not backed up" }
                 ul.list {
                     @for gap in told {

@@ -13,8 +13,8 @@ use safelight_commands::remove::Remove;
 use safelight_commands::remove::document::{RemovalDoc, SetRuleDoc};
 use safelight_commands::retire::Retire;
 use safelight_commands::volume::{VolumeLost, VolumeRetire};
+use safelight_common::Notice;
 use safelight_common::units::{about, bytes, counted};
-use safelight_common::{Notice, Verdict};
 use safelight_engine::resolve::LostSubject;
 use safelight_engine::rights::studio_only;
 
@@ -62,7 +62,7 @@ async fn plan(page: Page) -> Shown {
 
 pub fn outlook(title: &str, plan: &PlanDoc) -> Markup {
     let short: Vec<_> =
-        plan.shoots.iter().filter(|shoot| shoot.after != Verdict::Safe && shoot.name.is_some()).collect();
+        plan.shoots.iter().filter(|shoot| !shoot.after.is_safe() && shoot.name.is_some()).collect();
     let time = plan.days.and_then(|days| Duration::try_from_secs_f64(days * 86_400.0).ok());
     html! {
         (heading(title, "Nothing has changed yet. This is what would happen."))

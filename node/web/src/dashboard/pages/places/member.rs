@@ -110,7 +110,7 @@ async fn drive(page: Page, Path(id): Path<String>) -> Shown {
 fn eject(fields: &Fields) -> Asked {
     let request = VolumeEject { volume: by_id(fields.required("drive")?) };
     Ok(Task::shown("Closing a drive", "/places", request, |done: &VolumeGoneDoc, _| match done.unplug {
-        true if done.verdict != Verdict::Safe => {
+        true if !done.verdict.is_safe() => {
             let about = "Without it, not every shoot is safe. The overview says why.";
             answer(Tone::Risk, "You can unplug it, but", "keep it", about)
         }

@@ -16,7 +16,6 @@ use axum::routing::{get, post};
 use maud::{Markup, html};
 use safelight_commands::accounts::Role;
 use safelight_commands::status::Status;
-use safelight_common::Verdict;
 use safelight_common::units::{counted, number};
 use safelight_library::browse::album;
 use safelight_library::browse::index::summaries;
@@ -146,7 +145,7 @@ async fn shoot(page: Page, Path(id): Path<String>) -> Shown {
                 @if let Some(date) = date { (date.format("%-d %B %Y")) " · " }
                 (files_and_bytes(doc.files, doc.bytes)) (survives(doc))
             }
-            @if doc.verdict != Verdict::Safe { div.card.stack { (why_and_remedy(&page, &doc.reason, &doc.remedy)) (super::line::turn(&page, doc)) } }
+            @if !doc.verdict.is_safe() { div.card.stack { (why_and_remedy(&page, &doc.reason, &doc.remedy)) (super::line::turn(&page, doc)) } }
             // These mean the whole shoot, whatever is ticked.
             div.row hidden[is_choosing] {
                 @if page.is_owner() {

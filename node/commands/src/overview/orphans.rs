@@ -11,7 +11,7 @@ use safelight_proto::id::NodeId;
 use safelight_store::Store;
 use serde::{Deserialize, Serialize};
 
-use crate::overview::buckets::BucketDoc;
+use super::buckets::BucketDoc;
 use crate::withdrawn::change_document;
 
 const KEY: &str = "orphaned-buckets";

@@ -1,0 +1,63 @@
+//! The owner's next steps in a move to a new computer. The last one, wiping the old computer, needs a clearance.
+
+use safelight_common::notice::public;
+use safelight_common::units::plain;
+use safelight_common::{Notice, Step, notice};
+use safelight_core::node::Node;
+use safelight_core::safety::{self, Action, Cause, Evidence};
+
+use crate::app::Moves;
+
+/// The code of the notice that the old computer is needed no longer.
+pub const MAY_WIPE: &str = "may-wipe";
+
+pub fn steps(node: &Node, evidence: &Evidence, moves: &Moves) -> Vec<Notice> {
+    let mut steps = moves.steps.clone();
+    for (computer, succession) in &moves.finishing {
+        let old = public(&plain(&node.name_of(computer)));
+        let action = Action::WipeComputer { computer: *computer, evidence, succession: Some(succession) };
+        let decision = safety::clear(node, evidence.computer.health, action);
+        let is_blocked_by = |cause| decision.as_ref().is_err_and(|refusal| refusal.has(cause));
+        if is_blocked_by(Cause::ChangesNotMoved) {
+            steps.push(notice!(
+                "moving",
+                "Leave {} on, and do not wipe it yet: not all of its work is elsewhere. Its overview tells more",
+                old
+            ));
+        }
+        if is_blocked_by(Cause::FoldersNotMoved) {
+            steps.push(folders_not_moved(&old));
+        }
+        // A computer that is switched off may have been wiped already.
+        if is_blocked_by(Cause::ChangesNotMoved)
+            || is_blocked_by(Cause::FoldersNotMoved)
+            || !node.is_near(computer)
+        {
+            continue;
+        }
+        steps.push(match &decision {
+            Ok(_) => notice!(
+                "You may wipe {} now: all that Safelight protected there is here, too. Its other files, and those that you left out, are not",
+                old
+            )
+            .coded(MAY_WIPE),
+            Err(refusal) if refusal.has(Cause::HostsGuests) => notice!(
+                "moving",
+                "Your photos have left {}, but it kept backups for others. Wipe it only once it lists none of them: {}",
+                old,
+                Step::Guests.there()
+            ),
+            Err(_) => notice!("moving", "Do not wipe your old computer until everything is safe here"),
+        });
+    }
+    steps
+}
+
+pub fn folders_not_moved(old: &Notice) -> Notice {
+    notice!(
+        "moving",
+        "Do not wipe {} yet. Plug your photo drives in here, and fetch your other folders: {}",
+        old,
+        Step::FetchFolders
+    )
+}

@@ -1,0 +1,251 @@
+//! The assessment of the library, and the clearance of destructive actions.
+
+use safelight_proto::record::{Leaver, Retired};
+
+use super::retiring::replaced;
+use super::*;
+use crate::safety::{
+    self, Action, Assessment, Card, Cause, Computer, DriveCheck, Evidence, Fault, Folder, FolderState, Guest,
+    Health, Location, Originals, Release, Shards, Shoot, Silent, Succession, Unstored, Verdict,
+};
+
+const HEALTHY: Health = Health { has_stopped_worker: false, cannot_write: false };
+const HOUR: u64 = 3_600_000;
+
+/// One shoot as node 1 sees it.
+struct Scene {
+    computer: Computer,
+    rule: Rule,
+    originals: Vec<Originals>,
+}
+
+impl Scene {
+    fn new() -> Self {
+        Self { computer: Computer::with_shards_only(HEALTHY), rule: Rule::default(), originals: Vec::new() }
+    }
+
+    /// The shoot's originals are its third copy, and lie on the drive with `volume`.
+    fn with_originals_on(volume: VolumeId) -> Self {
+        let mut scene = Self::new();
+        scene.rule = Rule { copies: 2, originals: true, ..Rule::default() };
+        scene.computer.folders.push(Folder {
+            location: beside(volume),
+            state: FolderState::Present,
+            unchecked_ms: 0,
+            has_unstored_work: false,
+        });
+        scene.originals.push(Originals {
+            folder: 0,
+            files: 10,
+            missing: 0,
+            has_damaged: false,
+            has_unreadable: false,
+        });
+        scene
+    }
+
+    fn ask<T>(&self, world: &World, question: impl FnOnce(&Node, &Evidence) -> T) -> T {
+        let node = world.node(1);
+        let drives = node.visible_drives();
+        let ids = shoot_ids(node);
+        let shards = Shards::evaluate(node, &drives, &self.rule, None, &node.rolls_with_references(&ids));
+        let shoot = Shoot { ids: &ids, rule: self.rule, shards: &shards, originals: self.originals.clone() };
+        question(node, &Evidence { computer: &self.computer, drives: &drives, shoots: vec![shoot] })
+    }
+
+    fn assess(&self, world: &World) -> Assessment {
+        self.ask(world, safety::assess)
+    }
+
+    fn blocks_erasing(&self, world: &World, volume: VolumeId) -> Vec<Cause> {
+        self.ask(world, |node, evidence| {
+            blockers(node, self.computer.health, Action::EraseDrive { volume, evidence })
+        })
+    }
+}
+
+fn shoot_ids(node: &Node) -> BTreeSet<ShootId> {
+    node.manifest().rolls().map(|(roll, _)| roll.shoot).collect()
+}
+
+fn beside(volume: VolumeId) -> Location {
+    Location { device: "disk other".into(), volumes: [volume].into(), is_system_drive: false }
+}
+
+fn blockers(node: &Node, health: Health, action: Action) -> Vec<Cause> {
+    safety::clear(node, health, action).err().map(|refusal| refusal.causes().collect()).unwrap_or_default()
+}
+
+fn passed_check() -> DriveCheck {
+    DriveCheck { unconfirmed: BTreeSet::new(), unable: BTreeSet::new() }
+}
+
+fn safe_library() -> (World, RollId) {
+    let mut world = three_sites();
+    let roll = ingested(&mut world, 1, 80, 2);
+    world.pass(10_000);
+    (world, roll)
+}
+
+#[test]
+fn every_unknown_on_this_computer_lowers_the_verdict_of_a_safe_library() {
+    let (world, _) = safe_library();
+    assert!(Scene::new().assess(&world).verdict().is_safe());
+    type Change = fn(&mut Computer);
+    let changes: [(Change, Cause, Verdict); 9] = [
+        (|it| it.health.has_stopped_worker = true, Cause::StoppedWorker, Verdict::AtRisk),
+        (|it| it.health.cannot_write = true, Cause::CannotWrite, Verdict::CatchingUp),
+        (|it| it.has_unreadable_settings = true, Cause::UnreadableSettings, Verdict::AtRisk),
+        (|it| it.backlog = Unstored { files: 2, under_way: 1 }, Cause::Backlog, Verdict::AtRisk),
+        (|it| it.uploads = Unstored { files: 1, under_way: 1 }, Cause::Uploads, Verdict::CatchingUp),
+        (|it| it.has_damaged_folder = true, Cause::DamagedFolder, Verdict::AtRisk),
+        (|it| it.history.is_unwritable = true, Cause::HistoryUnwritable, Verdict::AtRisk),
+        (|it| it.history.has_unwritten_changes = true, Cause::HistoryUnderWay, Verdict::CatchingUp),
+        (|it| it.unread_drives = [volume(1)].into(), Cause::UnreadDrive(volume(1)), Verdict::CatchingUp),
+    ];
+    for (change, cause, verdict) in changes {
+        let mut scene = Scene::new();
+        change(&mut scene.computer);
+        let assessment = scene.assess(&world);
+        assert_eq!((assessment.concerns()[0].cause, assessment.verdict()), (cause, verdict));
+    }
+}
+
+#[test]
+fn one_shoot_is_assessed_without_the_backlog_of_others_but_with_the_health_of_the_computer() {
+    let (world, _) = safe_library();
+    let nothing = Unstored { files: 0, under_way: 0 };
+    let mut scene = Scene::new();
+    scene.computer.backlog = Unstored { files: 1, under_way: 0 };
+    assert!(scene.assess(&world).narrowed_to(0, nothing).verdict().is_safe());
+    assert_eq!(scene.assess(&world).narrowed_to(0, scene.computer.backlog).verdict(), Verdict::AtRisk);
+    scene.computer.health.has_stopped_worker = true;
+    assert_eq!(scene.assess(&world).narrowed_to(0, nothing).verdict(), Verdict::AtRisk);
+}
+
+#[test]
+fn safe_names_the_silent_computer_that_it_relies_on_and_ends_at_the_named_time() {
+    let (mut world, _) = safe_library();
+    assert_eq!(Scene::new().assess(&world).reliance(), []);
+    world.part_from_all(2);
+    world.pass(HOUR);
+    let assessment = Scene::new().assess(&world);
+    assert!(assessment.verdict().is_safe());
+    let [reliance] = assessment.reliance() else { panic!("{assessment:?}") };
+    assert_eq!(reliance.on, Silent::Computer(id(2)));
+    let grace = world.node(1).grace().site;
+    assert!(reliance.until_ms.abs_diff(world.clocks(1).wall - HOUR + grace) < 60_000, "{reliance:?}");
+}
+
+#[test]
+fn a_card_needs_a_check_of_the_drives_that_it_depends_on() {
+    let (world, roll) = safe_library();
+    let files = [(roll, (0..10).collect())].into();
+    let blocks = |check: Option<&DriveCheck>| {
+        blockers(
+            world.node(1),
+            HEALTHY,
+            Action::FormatCard(&Card { files: &files, check, has_originals: None }),
+        )
+    };
+    assert_eq!(blocks(None), [Cause::DrivesUnchecked]);
+    assert_eq!(
+        blocks(Some(&DriveCheck { unconfirmed: [id(2)].into(), ..passed_check() })),
+        [Cause::DrivesUnconfirmed]
+    );
+    assert_eq!(blocks(Some(&passed_check())), []);
+}
+
+#[test]
+fn a_stopped_worker_blocks_every_action() {
+    let world = replaced(Leaver::Node(id(2)));
+    let ids = shoot_ids(world.node(1));
+    let files = [(RollId([84; 32]), (0..10).collect())].into();
+    let check = passed_check();
+    let card = Card { files: &files, check: Some(&check), has_originals: None };
+    let release = Release { ids: &ids, rule: Rule::default(), check: &check, accepts_fewer_copies: false };
+    Scene::new().ask(&world, |node, evidence| {
+        for action in [
+            Action::FormatCard(&card),
+            Action::Free(&release),
+            Action::Thin { ids: &ids, rule: Rule::default() },
+            Action::DeleteShoot,
+            Action::EraseDrive { volume: volume(3), evidence },
+            Action::WipeComputer { computer: id(2), evidence, succession: None },
+        ] {
+            assert_eq!(blockers(node, HEALTHY, action), [], "{action:?}");
+            let stopped = Health { has_stopped_worker: true, ..HEALTHY };
+            assert_eq!(blockers(node, stopped, action), [Cause::StoppedWorker], "{action:?}");
+        }
+    });
+}
+
+#[test]
+fn a_drive_is_not_erased_while_it_holds_a_guest_or_unstored_work() {
+    let world = replaced(Leaver::Volume(volume(3)));
+    let mut scene = Scene::new();
+    assert_eq!(scene.blocks_erasing(&world, volume(4)), [Cause::NotRetired]);
+    scene.computer.guests.push(Guest { location: beside(volume(4)), is_needed: true });
+    scene.computer.guests.push(Guest { location: beside(volume(3)), is_needed: false });
+    assert_eq!(scene.blocks_erasing(&world, volume(3)), []);
+
+    scene.computer.guests[1].is_needed = true;
+    scene.computer.folders.push(Folder {
+        location: beside(volume(3)),
+        state: FolderState::Present,
+        unchecked_ms: 0,
+        has_unstored_work: true,
+    });
+    let expected = [
+        Cause::HoldsUnstoredWork { volume: volume(3), folder: 0 },
+        Cause::HoldsGuest { volume: volume(3), guest: 1 },
+    ];
+    assert_eq!(scene.blocks_erasing(&world, volume(3)), expected);
+}
+
+#[test]
+fn a_replaced_computer_is_wiped_only_when_all_has_arrived_and_the_library_is_safe() {
+    let world = replaced(Leaver::Node(id(2)));
+    let done = Succession { has_last_changes: true, has_all_folders: true, old_has_guests: false };
+    let blocks = |scene: &Scene, succession: Succession| {
+        scene.ask(&world, |node, evidence| {
+            blockers(
+                node,
+                HEALTHY,
+                Action::WipeComputer { computer: id(2), evidence, succession: Some(&succession) },
+            )
+        })
+    };
+    let mut scene = Scene::new();
+    assert_eq!(blocks(&scene, done), []);
+    assert_eq!(blocks(&scene, Succession { has_all_folders: false, ..done }), [Cause::FoldersNotMoved]);
+    assert_eq!(blocks(&scene, Succession { has_last_changes: false, ..done }), [Cause::ChangesNotMoved]);
+    assert_eq!(blocks(&scene, Succession { old_has_guests: true, ..done }), [Cause::HostsGuests]);
+    scene.computer.backlog = Unstored { files: 1, under_way: 1 };
+    assert_eq!(blocks(&scene, done), [Cause::Backlog]);
+}
+
+#[test]
+fn originals_on_a_retired_drive_keep_it_in_use_and_stop_counting_when_it_leaves() {
+    let (mut world, _) = safe_library();
+    let retired = Retired { what: Leaver::Volume(volume(2)), retired: true };
+    let mut scene = Scene::with_originals_on(volume(2));
+    world.tell(1, Event::Say(vec![Body::Retired(retired)]));
+    let held = Cause::HoldsOriginals { volume: volume(2), folder: 0 };
+    assert!(scene.blocks_erasing(&world, volume(2)).contains(&held));
+
+    let now = world.clocks(1).wall;
+    unplug(&mut world, 1, 2, Media::Hdd, now);
+    scene.computer.folders[0].state = FolderState::Unplugged { last_seen_ms: now };
+    let concern = scene.assess(&world).shoots()[0].concern().expect("it lacks a copy");
+    assert!(
+        matches!(concern.cause, Cause::Originals(found) if found.fault == Fault::FolderGone),
+        "{concern:?}"
+    );
+
+    // The drive was seen after its backup folder had gone, so the owner has kept it for her photos.
+    scene.computer.folders[0].state = FolderState::Unplugged { last_seen_ms: now + HOUR };
+    let assessment = scene.assess(&world);
+    assert!(assessment.verdict().is_safe(), "{assessment:?}");
+    assert!(assessment.reliance().iter().any(|reliance| reliance.on == Silent::Folder(0)));
+}

@@ -1,0 +1,147 @@
+//! Whether a card may be formatted.
+//!
+//! The checks of drives and originals are costly, so the caller first asks without them. A check that is the only thing missing
+//! shows as [`Cause::DrivesUnchecked`] or [`Cause::OriginalsUnchecked`]; the caller then runs it and asks again.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use safelight_proto::id::{NodeId, RollId};
+use safelight_proto::record::Roll;
+use safelight_proto::vocabulary::Rule;
+
+use super::concern::{Cause, Concern, Severity};
+use super::evidence::DriveCheck;
+use super::shoot::is_arriving;
+use crate::node::{Node, VisibleDrives};
+use crate::place::{RollView, evaluate};
+
+#[derive(Debug)]
+pub struct Card<'a> {
+    /// The catalog entries that the card's ingest wrote or recognised, by roll.
+    pub files: &'a BTreeMap<RollId, BTreeSet<u32>>,
+    /// A check of the drives that began after the question was asked.
+    pub check: Option<&'a DriveCheck>,
+    /// Whether every file lies in a folder that counts as a copy; `None` until that is checked.
+    pub has_originals: Option<bool>,
+}
+
+/// The card's files as the library shows them now.
+struct Stored {
+    /// The rolls that hold the files, grouped by their shoots' rule.
+    by_rule: BTreeMap<Rule, Vec<RollView>>,
+    /// Files that no shoot shows any more. A vault cannot follow a move, so there it counts moved files, too.
+    deleted: u64,
+}
+
+/// The rolls that the files of a card need.
+pub fn card_rolls(node: &Node, files: &BTreeMap<RollId, BTreeSet<u32>>) -> BTreeSet<RollId> {
+    Stored::of(node, files).rolls().collect()
+}
+
+pub(super) fn concerns(node: &Node, card: &Card) -> Vec<Concern> {
+    let stored = Stored::of(node, card.files);
+    let mut concerns = stored.shard_concerns(node);
+    if stored.deleted > 0 {
+        concerns.push(Cause::DeletedFiles(stored.deleted).is(Severity::AtRisk));
+    } else if stored.by_rule.is_empty() {
+        concerns.push(Cause::NothingStored.is(Severity::Minor));
+    }
+    if concerns.is_empty() {
+        concerns.extend(stored.check_concern(node, card));
+    }
+    concerns
+}
+
+impl Stored {
+    fn of(node: &Node, files: &BTreeMap<RollId, BTreeSet<u32>>) -> Self {
+        let manifest = node.manifest();
+        let mut lists = BTreeSet::new();
+        let mut deleted = 0;
+        for (roll, entries) in files {
+            // A list that only repeats known files has no entries of its own, but it decides which version has the name.
+            if entries.is_empty() {
+                lists.insert(*roll);
+            }
+            for entry in entries {
+                match manifest.shown_by(roll, *entry) {
+                    Some(list) => _ = lists.insert(list),
+                    None => deleted += 1,
+                }
+            }
+        }
+        let mut by_rule: BTreeMap<Rule, Vec<&Roll>> = BTreeMap::new();
+        for (list, _) in lists.iter().filter_map(|list| manifest.roll(list)) {
+            if manifest.is_shown(list) {
+                by_rule.entry(manifest.rule(Some(list.shoot))).or_default().push(list);
+            }
+        }
+        let by_rule = by_rule.into_iter().map(|(rule, lists)| (rule, node.with_references(&lists))).collect();
+        Self { by_rule, deleted }
+    }
+
+    fn rolls(&self) -> impl Iterator<Item = RollId> {
+        self.by_rule.values().flatten().map(|roll| roll.roll)
+    }
+
+    /// Judges by the records alone, without drives that are leaving.
+    fn shard_concerns(&self, node: &Node) -> Vec<Concern> {
+        let drives = node.staying_drives();
+        let mut concerns = Vec::new();
+        for (rule, rolls) in &self.by_rule {
+            let found = node.find(&drives, rule, None, rolls);
+            match Severity::of_shards(found.judgement.verdict) {
+                Some(Severity::AtRisk) => {
+                    let is_being_audited = is_waiting_for_audits(node, &drives, rule, rolls);
+                    concerns.push(Cause::Shards.is(Severity::unless_temporary(is_being_audited)));
+                }
+                Some(severity) => concerns.push(Cause::Shards.is(severity)),
+                None if !found.may_format => concerns.push(Cause::NoRecentAnswer.is(Severity::Minor)),
+                None => {}
+            }
+        }
+        let falls_short = concerns.iter().any(|concern| concern.cause == Cause::Shards);
+        if falls_short && self.rolls().any(|roll| is_on_leaving_drive(node, &roll)) {
+            concerns.push(Cause::OnLeavingDrive.is(Severity::Minor));
+        }
+        concerns
+    }
+
+    /// Judges by the checks of drives and originals, once the records have no objection.
+    fn check_concern(&self, node: &Node, card: &Card) -> Option<Concern> {
+        let Some(check) = card.check else { return Some(Cause::DrivesUnchecked.is(Severity::Minor)) };
+        if !check.unconfirmed.is_empty() && !self.is_protected_without(node, &check.unconfirmed) {
+            // A late answer may still come, so whoever waits for the card should ask again.
+            let is_only_late = self.is_protected_without(node, &check.unable);
+            return Some(Cause::DrivesUnconfirmed.is(Severity::unless_temporary(is_only_late)));
+        }
+        let confirmed = node.doubting(node.staying_drives(), &check.unconfirmed).lately;
+        let (rule, _) = self
+            .by_rule
+            .iter()
+            .find(|(rule, rolls)| rule.originals && !evaluate(&confirmed, &rule.whole(), rolls).met())?;
+        match card.has_originals {
+            None => Some(Cause::OriginalsUnchecked(*rule).is(Severity::Minor)),
+            Some(false) => {
+                Some(Cause::OriginalsAbsent.is(Severity::unless_temporary(is_arriving(node, self.rolls()))))
+            }
+            Some(true) => None,
+        }
+    }
+
+    fn is_protected_without(&self, node: &Node, computers: &BTreeSet<NodeId>) -> bool {
+        let drives = node.doubting(node.staying_drives(), computers);
+        self.by_rule.iter().all(|(rule, rolls)| node.find(&drives, rule, None, rolls).may_format)
+    }
+}
+
+/// Shards that a vault took in count only after another node has audited them. Returns whether nothing worse is wrong.
+fn is_waiting_for_audits(node: &Node, drives: &VisibleDrives, rule: &Rule, rolls: &[RollView]) -> bool {
+    let audited = node.find(drives, rule, None, &node.assuming_audits_pass(rolls.to_vec()));
+    Severity::of_shards(audited.judgement.verdict) <= Some(Severity::CatchingUp)
+}
+
+fn is_on_leaving_drive(node: &Node, roll: &RollId) -> bool {
+    let holdings = node.manifest().holdings(roll);
+    let mut holders = holdings.values().flat_map(|held| held.keys());
+    holders.any(|volume| node.is_leaving(volume) && node.volume_counts(volume))
+}

@@ -1,0 +1,143 @@
+//! Whether a drive may be erased, or a computer wiped: nothing in its inventory may be needed.
+//!
+//! The inventory of a drive is its shards, the originals and unstored files in its folders, and its guests' shards. A computer's
+//! inventory adds its backlog and the buckets that it hosts.
+
+use safelight_proto::id::{NodeId, VolumeId};
+use safelight_proto::record::Leaver;
+
+use super::concern::{Cause, Concern, Severity};
+use super::evidence::{Evidence, Location, Shoot};
+use super::library::assess;
+use super::originals::OriginalsJudge;
+use crate::node::Node;
+use crate::place::Topology;
+
+/// The progress of a move from an old computer to this one.
+#[derive(Debug, Clone, Copy)]
+pub struct Succession {
+    /// The changes that were saved there after the takeover have been taken over, too.
+    pub has_last_changes: bool,
+    /// Every folder of the old computer continues in one here, and no file of it is missing.
+    pub has_all_folders: bool,
+    pub old_has_guests: bool,
+}
+
+pub(super) fn of_drive(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Concern> {
+    blocking(needed_on(node, evidence, volume))
+}
+
+pub(super) fn of_computer(
+    node: &Node,
+    evidence: &Evidence,
+    computer: NodeId,
+    succession: Option<&Succession>,
+) -> Vec<Concern> {
+    let manifest = node.manifest();
+    let mut causes = Vec::new();
+    if !manifest.is_retired(&Leaver::Node(computer)) {
+        causes.push(Cause::NotRetired);
+    }
+    if node.may_have_backlog(&computer) {
+        causes.push(Cause::LeaverUnconfirmed);
+    }
+    for volume in node.volumes_that_depend_on(&computer).filter(|volume| !node.is_given_up(volume)) {
+        causes.extend(needed_on(node, evidence, volume));
+    }
+    let hosts_guests = if computer == node.id() {
+        evidence.computer.guests.iter().any(|guest| guest.is_needed)
+    } else {
+        succession.is_some_and(|succession| succession.old_has_guests)
+    };
+    causes.extend(hosts_guests.then_some(Cause::HostsGuests));
+
+    let Some(succession) = succession else { return blocking(causes) };
+    causes.extend((!succession.has_last_changes).then_some(Cause::ChangesNotMoved));
+    causes.extend((!succession.has_all_folders).then_some(Cause::FoldersNotMoved));
+    // The old computer still has its folders, so it is a way out of any trouble that this one is in.
+    [&blocking(causes), assess(node, evidence).concerns()].concat()
+}
+
+fn blocking(causes: Vec<Cause>) -> Vec<Concern> {
+    causes.into_iter().map(|cause| cause.is(Severity::Minor)).collect()
+}
+
+/// Lists what is still needed on the drive that holds `volume`.
+fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
+    if !node.is_leaving(&volume) {
+        return vec![Cause::NotRetired];
+    }
+    let computer = evidence.computer;
+    let mut causes = Vec::new();
+    if node.is_missed(&volume) {
+        causes.push(Cause::ShardsNeeded(volume));
+    }
+    if computer.unread_drives.contains(&volume) {
+        causes.push(Cause::UnreadDrive(volume));
+    }
+    let drives = &evidence.drives.judged;
+    let staying = node.without_leaving(drives);
+    let is_on_drive = |location: &Location| shares_drive(node, drives, location, volume);
+    // Originals and guests stay where they are when only the backup folder on the system drive is retired. When the whole computer
+    // leaves, its originals go with it on purpose.
+    let is_retired_alone = node.manifest().is_retired(&Leaver::Volume(volume));
+    let goes_with_drive =
+        |location: &Location| is_retired_alone && !location.is_system_drive && is_on_drive(location);
+
+    for (folder, state) in computer.folders.iter().enumerate() {
+        if state.has_unstored_work && is_on_drive(&state.location) {
+            causes.push(Cause::HoldsUnstoredWork { volume, folder });
+        }
+        if goes_with_drive(&state.location) && holds_needed_originals(node, evidence, &staying, folder) {
+            causes.push(Cause::HoldsOriginals { volume, folder });
+        }
+    }
+    for (guest, state) in computer.guests.iter().enumerate() {
+        if state.is_needed && goes_with_drive(&state.location) {
+            causes.push(Cause::HoldsGuest { volume, guest });
+        }
+    }
+    if causes.is_empty() && stands_in_for_originals(node, evidence, &staying, volume) {
+        causes.push(Cause::StandsInForOriginals(volume));
+    }
+    causes
+}
+
+/// Whether erasing the drive with `volume` may destroy what lies at `location`. Drives that cannot be told apart count as one.
+fn shares_drive(node: &Node, drives: &Topology, location: &Location, volume: VolumeId) -> bool {
+    location.volumes.contains(&volume)
+        || drives.volume(volume).is_some()
+            && node.apart_from(drives, &location.device).volume(volume).is_none()
+}
+
+fn holds_needed_originals(node: &Node, evidence: &Evidence, staying: &Topology, folder: usize) -> bool {
+    evidence.shoots.iter().any(|shoot| {
+        shoot.originals.iter().any(|part| part.folder == folder && part.files > 0)
+            && !shards_suffice(node, staying, shoot)
+    })
+}
+
+/// Whether a shoot on `volume` has all its copies with the leaving drives, and one too few without them.
+fn stands_in_for_originals(node: &Node, evidence: &Evidence, staying: &Topology, volume: VolumeId) -> bool {
+    if !node.can_read() || !node.answers(&volume) {
+        return false;
+    }
+    let drives = &evidence.drives.judged;
+    let with = OriginalsJudge::new(node, &evidence.computer.folders, drives);
+    let without = OriginalsJudge::new(node, &evidence.computer.folders, staying);
+    let has_all_copies = |shoot: &Shoot, judge: &OriginalsJudge, drives: &Topology| {
+        judge.count(&shoot.originals, &shoot.rule, || node.rolls_with_references(shoot.ids)).is_ok()
+            || shards_suffice(node, drives, shoot)
+    };
+    evidence.shoots.iter().any(|shoot| {
+        shoot.rule.originals
+            && shoot.shards.holders.contains(&volume)
+            && !has_all_copies(shoot, &without, staying)
+            && has_all_copies(shoot, &with, drives)
+    })
+}
+
+/// Whether the shards on `drives` make up all copies of the rule, without any originals.
+fn shards_suffice(node: &Node, drives: &Topology, shoot: &Shoot) -> bool {
+    node.completes_originals(drives, &shoot.rule.whole(), &node.rolls_with_references(shoot.ids))
+}

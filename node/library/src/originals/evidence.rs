@@ -1,0 +1,190 @@
+//! Gathers the evidence about this computer's folders, and explains why originals are no copy.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use safelight_common::units::{counted, quoted};
+use safelight_common::{Failure, Notice, Step, notice};
+use safelight_core::safety::{self, Fault, FolderState, Location, Originals, OriginalsFault};
+use safelight_engine::Engine;
+use safelight_engine::names::{Names, normal_name};
+use safelight_proto::id::ShootId;
+use safelight_proto::vocabulary::Rule;
+
+use super::log::CheckLog;
+use crate::checkout::account::text;
+use crate::checkout::folder::Folder;
+use crate::checkout::place::UNKNOWN_DEVICE;
+use crate::context::Library;
+
+/// The working folder and the watched folders at one time.
+pub struct Folders {
+    pub evidence: Vec<safety::Folder>,
+    /// In the order of `evidence`.
+    pub paths: Vec<PathBuf>,
+    /// By the normal name of a shoot. Empty unless the library's rule counts originals.
+    parts: BTreeMap<String, Vec<Part>>,
+}
+
+/// One shoot's files in one folder, with an example of each fault for messages.
+struct Part {
+    originals: Originals,
+    damaged: Option<String>,
+    unreadable: Option<String>,
+}
+
+/// Why originals are no copy, and what helps.
+pub struct Explanation {
+    pub reason: String,
+    pub remedy: Notice,
+}
+
+impl Folders {
+    pub async fn gather(library: &Arc<Library>) -> Result<Self, Failure> {
+        let counts_originals = library.engine.core.ask(|node| node.manifest().rule(None).originals).await?;
+        let mut all = Self { evidence: Vec::new(), paths: Vec::new(), parts: BTreeMap::new() };
+        for folder in Folder::all(library) {
+            let read = folder.with(move |folder| {
+                let log = CheckLog::of(&folder.library.engine, &folder.path)?;
+                let census = if counts_originals { folder.census()? } else { Arc::default() };
+                Ok((folder.state()?.place, log, census))
+            });
+            let (place, log, census) = read.await?;
+            for (shoot, share) in census.iter() {
+                let unreadable = log.unread.get(shoot).map(|path| text(path));
+                let originals = Originals {
+                    folder: all.evidence.len(),
+                    files: share.files,
+                    missing: share.missing,
+                    has_damaged: share.damaged.is_some(),
+                    has_unreadable: unreadable.is_some(),
+                };
+                let damaged = share.damaged.as_deref().map(text);
+                all.parts.entry(normal_name(shoot)).or_default().push(Part {
+                    originals,
+                    damaged,
+                    unreadable,
+                });
+            }
+            let state = match library.watches.course(&folder.target()).unplugged_since_ms {
+                _ if folder.is_gone() => FolderState::Gone,
+                Some(last_seen_ms) => FolderState::Unplugged { last_seen_ms },
+                None => FolderState::Present,
+            };
+            let device = place.as_ref().and_then(|place| place.device.clone());
+            all.evidence.push(safety::Folder {
+                location: locate(&library.engine, device, place.as_ref().map(|place| place.drive.as_path())),
+                state,
+                unchecked_ms: log.age_ms(),
+                has_unstored_work: folder.has_unstored_work(),
+            });
+            all.paths.push(folder.now_at());
+        }
+        Ok(all)
+    }
+
+    /// The originals of the shoot with these ids and this name.
+    pub fn originals_of(&self, names: &Names, ids: &BTreeSet<ShootId>, name: Option<&str>) -> Vec<Originals> {
+        self.parts_of(names, ids, name).into_iter().map(|part| part.originals).collect()
+    }
+
+    /// Folders record a shoot under the name that it had then, so former names count, too.
+    fn parts_of(&self, names: &Names, ids: &BTreeSet<ShootId>, name: Option<&str>) -> Vec<&Part> {
+        if self.parts.is_empty() {
+            return Vec::new();
+        }
+        let former = ids.iter().filter_map(|id| names.renamed(*id)).flat_map(|renamed| renamed.former);
+        let all: BTreeSet<String> =
+            former.map(|name| normal_name(&name)).chain(name.map(normal_name)).collect();
+        all.iter().filter_map(|name| self.parts.get(name)).flatten().collect()
+    }
+
+    /// Puts a fault in the originals of the shoot with these ids and this name into words.
+    pub fn explain(
+        &self,
+        OriginalsFault { folder, fault }: OriginalsFault,
+        names: &Names,
+        ids: &BTreeSet<ShootId>,
+        name: Option<&str>,
+        rule: &Rule,
+    ) -> Explanation {
+        let path = &self.paths[folder];
+        let all = self.parts_of(names, ids, name);
+        let mut parts = all.iter().filter(|part| part.originals.folder == folder);
+        let (why, remedy) = match fault {
+            Fault::FolderGone => (
+                "the folder with its originals is gone".into(),
+                notice!(
+                    "plug in the drive with {}, or put its files back from the overview. If you do without that folder, stop protecting it: {}",
+                    path,
+                    Step::Watches
+                ),
+            ),
+            Fault::Missing(files) => (
+                format!(
+                    "{} missing, changed or damaged",
+                    counted(files, "of its originals is", "of its originals are")
+                ),
+                notice!(
+                    "put the files back into {}: `{}`. If that folder has your newest work, keep it as it is instead: `{}`",
+                    path,
+                    Step::RefillFolder { path: quoted(path) },
+                    Step::ForgetInFolder { path: quoted(path) }
+                ),
+            ),
+            Fault::Damaged => {
+                let file = parts.find_map(|part| part.damaged.clone()).unwrap_or_default();
+                (
+                    "at least one of its originals looks damaged".into(),
+                    notice!(
+                        "check {} in {}. If it does not open, bring back the save before: `{}`. If it is fine: `{}`",
+                        file,
+                        path,
+                        Step::RefillFile { path: quoted(path), file: file.clone() },
+                        Step::ForgetInFolder { path: quoted(path) }
+                    ),
+                )
+            }
+            Fault::Unreadable => (
+                "some of its originals cannot be read".into(),
+                notice!(
+                    "check {} in {}. If it does not open, delete it there and bring it back. Then have all read again: {}",
+                    parts.find_map(|part| part.unreadable.clone()).unwrap_or_default(),
+                    path,
+                    Step::Verify
+                ),
+            ),
+            Fault::Unchecked => (
+                "its originals have not been checked for half a year".into(),
+                notice!("plug in the drive with {}, and leave it in until it has been read", path),
+            ),
+            Fault::SharesDrive => (
+                "its originals and a backup of them share a drive".into(),
+                notice!("plug in your backup drive, make room on it, or add one that does not hold {}", path)
+                    .offering(Step::AddVolume),
+            ),
+        };
+        Explanation {
+            reason: format!("It has {} copies of {}: {why}.", rule.copies, rule.whole().copies),
+            remedy,
+        }
+    }
+}
+
+/// Describes the drive with this `device` identity that is, or was, mounted at `mount`. Compares paths only, because the drive may
+/// be unplugged or hang. A drive of which nothing is known may be any of this computer's.
+pub fn locate(engine: &Engine, device: Option<String>, mount: Option<&Path>) -> Location {
+    let is_system_drive = mount.is_some_and(|mount| mount == engine.home.mount());
+    // Every other drive is mounted below `/`, so that prefix proves nothing.
+    let own_mount = mount.filter(|mount| !is_system_drive && *mount != Path::new("/"));
+    let volumes = engine.volumes.all().into_iter();
+    Location {
+        device: device.unwrap_or_else(|| UNKNOWN_DEVICE.into()),
+        volumes: volumes
+            .filter(|(_, (path, _))| own_mount.is_some_and(|mount| path.starts_with(mount)))
+            .map(|(id, _)| id)
+            .collect(),
+        is_system_drive,
+    }
+}
