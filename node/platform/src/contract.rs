@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 use std::{fs, io, thread};
 
-use crate::device::{Device, Space};
+use crate::device::{Device, Space, file_system_id};
 use crate::fs::dir::{self, Dir};
 use crate::fs::file::{self, FileId, PositionedIo};
 use crate::fs::times::{Times, set_modified};
@@ -38,8 +38,9 @@ pub struct Check {
 
 type Try = fn(&Path) -> io::Result<Outcome>;
 
-const OF_DRIVES: [(&str, &str, Try); 8] = [
+const OF_DRIVES: [(&str, &str, Try); 9] = [
     ("drive", "the drive is told from others", is_known),
+    ("mount", "the drive is recognised when it is plugged in again", is_recognised),
     ("flush", "files and their names are flushed to the drive", flushes),
     ("read-back", "what was written reads back from the drive", reads_back),
     ("rename", "a new file never replaces another", renames),
@@ -125,6 +126,17 @@ fn is_known(folder: &Path) -> io::Result<Outcome> {
             "it counts as one with drives that it may be the same as, unless you name it with drive=",
         ),
     })
+}
+
+fn is_recognised(folder: &Path) -> io::Result<Outcome> {
+    require(folder.ancestors().last().is_some_and(file::is_mount), "its top folder is not seen as a drive")?;
+    require(!file::is_mount(folder), "an ordinary folder on it looks like a drive")?;
+    let id = file_system_id(folder);
+    require(id == folder.parent().and_then(file_system_id), "two folders on it have different drive ids")?;
+    Ok(holds_or(
+        id.is_some(),
+        "it has no id, so a working or watched folder here is not safe while it is away",
+    ))
 }
 
 fn flushes(folder: &Path) -> io::Result<Outcome> {
@@ -238,7 +250,7 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         for check in of_drive(folder.path()).expect("it can be written").into_iter().chain(of_computer()) {
             // Containers and virtual machines hide their disks, and some have no id.
-            let may_be_limited = ["drive", "computer"].contains(&check.code);
+            let may_be_limited = ["drive", "mount", "computer"].contains(&check.code);
             let is_limited = matches!(check.outcome, Outcome::Limited(_));
             assert!(check.outcome == Outcome::Holds || (may_be_limited && is_limited), "{check:?}");
         }

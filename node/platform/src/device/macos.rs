@@ -1,6 +1,6 @@
 //! macOS: `statfs(2)` tells the file system, and `diskutil` the disks under it.
 
-use std::ffi::c_char;
+use std::ffi::{CString, c_char};
 use std::fs::File;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -36,6 +36,50 @@ pub fn device_of(path: &Path) -> io::Result<Device> {
         volatile: kind(&stat) == "tmpfs",
         ..Device::on_disks(filesystem, &disks.unwrap_or_default())
     })
+}
+
+/// Volume attributes are asked of the mount point. For a home folder that is the data volume, although its path starts at `/`.
+#[expect(unsafe_code, reason = "rustix has no `getattrlist`")]
+pub fn file_system_id(path: &Path) -> Option<String> {
+    #[repr(C)]
+    #[derive(Default)]
+    struct Answer {
+        length: u32,
+        uuid: [u8; 16],
+    }
+    let stat = statfs(path).ok().filter(|stat| has_flag(stat, libc::MNT_LOCAL))?;
+    let point = CString::new(bytes(&stat.f_mntonname)).ok()?;
+    let mut request = libc::attrlist {
+        bitmapcount: libc::ATTR_BIT_MAP_COUNT,
+        reserved: 0,
+        commonattr: 0,
+        volattr: libc::ATTR_VOL_INFO | libc::ATTR_VOL_UUID,
+        dirattr: 0,
+        fileattr: 0,
+        forkattr: 0,
+    };
+    let mut answer = Answer::default();
+    // SAFETY: the path ends with a NUL, and the call writes at most the given size of `answer`.
+    let result = unsafe {
+        libc::getattrlist(
+            point.as_ptr(),
+            (&raw mut request).cast(),
+            (&raw mut answer).cast(),
+            size_of::<Answer>(),
+            0,
+        )
+    };
+    let is_known = result == 0 && answer.length as usize == size_of::<Answer>() && answer.uuid != [0; 16];
+    is_known.then(|| data_encoding::HEXLOWER.encode(&answer.uuid))
+}
+
+pub fn keeps_birth_times(_path: &Path) -> bool {
+    true
+}
+
+/// Here only a mount changes the device number.
+pub fn is_mount_point(_folder: &Path) -> bool {
+    true
 }
 
 /// `statvfs` counts blocks in 32 bits here.

@@ -24,6 +24,7 @@ use safelight_proto::limit;
 use safelight_proto::vocabulary::Media;
 
 pub use self::name::DriveName;
+pub(crate) use self::sys::is_mount_point;
 #[cfg(windows)]
 pub(crate) use self::sys::is_read_only;
 
@@ -132,6 +133,17 @@ impl Space {
     pub fn of(path: &Path) -> io::Result<Self> {
         sys::space_of(path)
     }
+}
+
+/// The UUID or volume serial number of the file system at `path`. Unlike a device number it survives unplugging and renaming.
+/// `None` for shares, memory, and drives that do not report one.
+pub fn file_system_id(path: &Path) -> Option<String> {
+    sys::file_system_id(path)
+}
+
+/// Whether the birth times of folders at `path` are stable, where there are any.
+pub fn keeps_birth_times(path: &Path) -> bool {
+    sys::keeps_birth_times(path)
 }
 
 /// Whether an open file has rights of its own. On a memory card it has none: the system makes them up, the same for all.

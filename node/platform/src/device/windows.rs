@@ -172,6 +172,20 @@ pub fn device_of(path: &Path) -> io::Result<Device> {
     })
 }
 
+/// A server makes the serial number of a share up, often from its name.
+pub fn file_system_id(path: &Path) -> Option<String> {
+    let volume = Volume::of(path).ok()?;
+    (volume.kind != DRIVE_REMOTE && volume.serial != 0).then(|| format!("{:08x}", volume.serial))
+}
+
+pub fn keeps_birth_times(_path: &Path) -> bool {
+    true
+}
+
+pub fn is_mount_point(folder: &Path) -> bool {
+    Volume::root_of(folder).is_ok_and(|root| canonical(folder).is_ok_and(|folder| folder == Path::new(&root)))
+}
+
 pub fn space_of(path: &Path) -> io::Result<Space> {
     let (root, mut free, mut total) = (wide(Volume::root_of(path)?), 0, 0);
     // SAFETY: the path ends with a NUL, and null is allowed for the last.

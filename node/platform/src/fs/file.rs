@@ -8,7 +8,7 @@ use std::{fs, io, thread};
 use safelight_proto::vocabulary::Media;
 
 use super::sys;
-use crate::device::Device;
+use crate::device::{Device, is_mount_point};
 use crate::path::existing;
 
 /// Pauses between tries at a file that another program holds, 2.5 s in all. A virus scanner is done by then.
@@ -171,8 +171,9 @@ pub fn is_placeholder(meta: &Metadata) -> bool {
 
 /// Whether a folder, by a path without links, is the top of a mounted drive or share.
 pub fn is_mount(folder: &Path) -> bool {
-    let device = |path: &Path| sys::id_at(path).ok().map(|(device, _)| device);
-    device(folder).is_some_and(|own| folder.parent().is_none_or(|above| device(above) != Some(own)))
+    let Ok(device) = sys::device_at(folder) else { return false };
+    // Scans ask this of every folder, so the slower table of mounts is only read where the device changes.
+    folder.parent().is_none_or(|parent| sys::device_at(parent).ok() != Some(device) && is_mount_point(folder))
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 
 mod below;
 mod drive;
+mod id;
 mod mounts;
 #[cfg(test)]
 mod tests;
@@ -32,7 +33,8 @@ const OVERLAY: u64 = 0x794c_7630;
 /// What Docker and Podman leave in the root folder of a container.
 const CONTAINER: [&str; 2] = [".dockerenv", "run/.containerenv"];
 /// File systems with Windows' rules for names: FAT, exFAT, NTFS (two drivers), and the SMB family.
-const WINDOWS: [u64; 7] = [0x4d44, 0x2011_bab0, 0x5346_544e, 0x7366_746e, 0x517b, 0xff53_4d42, 0xfe53_4d42];
+const WINDOWS: [u64; 7] = [0x4d44, EXFAT, 0x5346_544e, 0x7366_746e, 0x517b, 0xff53_4d42, 0xfe53_4d42];
+const EXFAT: u64 = 0x2011_bab0;
 /// Those of CDs and DVDs: ISO 9660 and UDF.
 const DISCS: [u64; 2] = [0x9660, 0x1501_3346];
 /// File systems that are programs.
@@ -70,6 +72,22 @@ fn seen(system: &System<'_>, filesystem: u64, path: &Path) -> Device {
         disks,
         unseen,
     }
+}
+
+pub fn file_system_id(path: &Path) -> Option<String> {
+    let system = System { root: PathBuf::from("/"), mounts: mounts(), size_of: &|_| None };
+    id::of(&system, &path.canonicalize().ok()?)
+}
+
+/// The kernel's exFAT driver dates the top folder by the mount, and in some versions any folder by the last rename into it.
+pub fn keeps_birth_times(path: &Path) -> bool {
+    statfs(path).is_ok_and(|stat| kind(&stat) != EXFAT)
+}
+
+/// A btrfs subvolume has a device number of its own without being in the table.
+pub fn is_mount_point(folder: &Path) -> bool {
+    let mounts = mounts();
+    mounts.is_empty() || folder.canonicalize().is_ok_and(|folder| mounts.has(&folder))
 }
 
 fn mounts() -> Mounts {

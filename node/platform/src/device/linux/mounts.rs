@@ -16,6 +16,8 @@ pub(super) struct Mount {
     parent: String,
     /// Device number of the file system, such as `8:1`. Those with a made-up one begin with `0:`.
     pub number: String,
+    /// The folder of the file system that is mounted: `/`, except for bind mounts and subvolumes.
+    pub root: String,
     pub point: PathBuf,
     /// Type of the file system.
     pub kind: String,
@@ -36,11 +38,12 @@ impl Mount {
         let (mount, filesystem) = line.split_once(" - ")?;
         let mount: Vec<&str> = mount.split(' ').collect();
         let mut filesystem = filesystem.split(' ');
-        let [id, parent, number, _, point, ..] = mount[..] else { return None };
+        let [id, parent, number, root, point, ..] = mount[..] else { return None };
         Some(Self {
             id: id.to_owned(),
             parent: parent.to_owned(),
             number: number.to_owned(),
+            root: root.to_owned(),
             point: PathBuf::from(std::ffi::OsString::from_vec(unescape(point))),
             kind: filesystem.next()?.to_owned(),
             source: String::from_utf8_lossy(&unescape(filesystem.next()?)).into_owned(),
@@ -57,6 +60,15 @@ impl Mounts {
     /// Reads the table.
     pub fn parse(table: &str) -> Self {
         Self(table.lines().filter_map(Mount::parse).collect())
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Whether something is mounted exactly at `point`.
+    pub fn has(&self, point: &Path) -> bool {
+        self.0.iter().any(|mount| mount.point == point)
     }
 
     /// The mount that a path without symbolic links is on.

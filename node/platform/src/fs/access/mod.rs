@@ -36,6 +36,11 @@ pub fn explain_unreadable(error: &io::Error) -> String {
              it, or copy it to another folder, then try again",
             user()
         ),
+        // macOS gives EDEADLK to a login item that reads a file, or lists a folder, that would have to be downloaded.
+        ErrorKind::Deadlock => {
+            "It is stored only in the cloud. Download it, or have it always kept on this computer, then try again"
+                .to_owned()
+        }
         ErrorKind::NotFound => "No such file or folder; is its card or drive still there?".to_owned(),
         _ if sys::is_fault_of_medium(error) => {
             format!("{error}: the card, its reader or the cable fails; try another reader, then ingest again")
@@ -52,6 +57,7 @@ mod tests {
     fn a_refusal_says_who_and_what_to_do() {
         let denied = explain_unreadable(&ErrorKind::PermissionDenied.into());
         assert!(denied.contains(&user()) && denied.contains("Give that user the right"), "{denied}");
+        assert!(explain_unreadable(&ErrorKind::Deadlock.into()).contains("only in the cloud"));
         // ERROR_CRC and EIO.
         let broken = explain_unreadable(&io::Error::from_raw_os_error(if cfg!(windows) { 23 } else { 5 }));
         assert!(broken.contains("another reader"), "{broken}");

@@ -40,6 +40,10 @@ pub fn sync_path(path: &Path) -> io::Result<()> {
     sync(&File::open(path)?)
 }
 
+pub fn device_at(path: &Path) -> io::Result<u64> {
+    path.metadata().map(|meta| meta.dev())
+}
+
 pub fn id_of(file: &File) -> io::Result<(u64, u64)> {
     file.metadata().map(|meta| (meta.dev(), meta.ino()))
 }

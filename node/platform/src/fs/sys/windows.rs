@@ -139,10 +139,20 @@ pub fn allocate(_file: &File, _part: Range<u64>) -> io::Result<bool> {
     Ok(false)
 }
 
-pub fn id_of(file: &File) -> io::Result<(u64, u64)> {
+fn information(file: &File) -> io::Result<BY_HANDLE_FILE_INFORMATION> {
     let mut info = BY_HANDLE_FILE_INFORMATION::default();
     // SAFETY: `file` is open, and `info` has the type that is written.
     check(unsafe { GetFileInformationByHandle(file.as_raw_handle(), &mut info) })?;
+    Ok(info)
+}
+
+/// Works without a file id, which is zero for the top folder of FAT and exFAT.
+pub fn device_at(path: &Path) -> io::Result<u64> {
+    Ok(information(&open_for(path, FILE_READ_ATTRIBUTES)?)?.dwVolumeSerialNumber.into())
+}
+
+pub fn id_of(file: &File) -> io::Result<(u64, u64)> {
+    let info = information(file)?;
     match u64::from(info.nFileIndexHigh) << 32 | u64::from(info.nFileIndexLow) {
         0 => Err(io::Error::new(io::ErrorKind::Unsupported, "this drive does not number its files")),
         index => Ok((info.dwVolumeSerialNumber.into(), index)),

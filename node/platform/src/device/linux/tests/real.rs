@@ -5,7 +5,8 @@ use std::fs::File;
 use std::path::Path;
 use std::process::Command;
 
-use crate::device::Device;
+use crate::device::{Device, file_system_id};
+use crate::fs::file::is_mount;
 
 /// Size of an image: btrfs takes no less than 109 MiB.
 const IMAGE_BYTES: u64 = 128 << 20;
@@ -45,6 +46,9 @@ fn subvolumes_of_a_real_btrfs_are_on_the_drive_of_its_image() {
     for subvolume in &subvolumes {
         assert!(run("btrfs", &["subvolume", "create", &subvolume.to_string_lossy()]));
     }
+    assert!(is_mount(&point) && !is_mount(&subvolumes[0]), "a subvolume cannot be unplugged");
+    let id = file_system_id(&point);
+    assert!(id.is_some() && id == file_system_id(&subvolumes[0]) && id != file_system_id(dir.path()));
     let [one, two] = subvolumes.map(|subvolume| Device::of(&subvolume).unwrap());
     let outside = Device::of(dir.path()).unwrap();
     assert_ne!(one.filesystem, two.filesystem, "each subvolume has a number of its own");
