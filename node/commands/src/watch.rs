@@ -53,10 +53,9 @@ impl Action for WatchAdd {
         let shoot = Some(self.folder.shoot.clone()).filter(|shoot| {
             !self.folder.shoot_per_folder && before.is_none_or(|before| before.shoot != *shoot)
         });
-        Folder::at(&app.library, self.folder.path.as_path())
-            .with(move |folder| prepare(folder, shoot))
-            .await?;
-        change(&app.library, |WatchSettings { folders, .. }| {
+        let added = Folder::at(&app.library, self.folder.path.as_path());
+        added.with(move |folder| prepare(folder, shoot)).await?;
+        let outcome = change(&app.library, |WatchSettings { folders, .. }| {
             folders.retain(|folder| folder.path != self.folder.path);
             folders.push(self.folder);
             if folders.len() > MAX_WATCHED {
@@ -64,7 +63,9 @@ impl Action for WatchAdd {
             }
             Ok(())
         })
-        .await
+        .await?;
+        added.expect_scan();
+        Ok(outcome)
     }
 }
 

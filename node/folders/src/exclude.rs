@@ -5,7 +5,7 @@ use std::ffi::OsStr;
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
 use safelight_core::files::clutter::{BINS, NAMES, UNFINISHED, bin, is_system_folder, is_unfinished, litter};
 
-use crate::tree::{has_ending, last_name, package};
+use crate::tree::{has_ending, last_name, locked_by_capture_one, package};
 
 pub const SYSTEM: &str = "kept by the system for itself";
 pub const HIDDEN: &str = "hidden";
@@ -47,7 +47,7 @@ fn fixed_rule(path: &[u8], is_folder: bool) -> Option<&'static str> {
     let name = OsStr::new(&*text);
     if litter(name).is_some() || (is_folder && (is_system_folder(name) || bin(name).is_some())) {
         Some(SYSTEM)
-    } else if !is_folder && is_unfinished(&text) {
+    } else if !is_folder && (is_unfinished(&text) || locked_by_capture_one(path).is_some()) {
         Some("temporary, such as .part, .tmp or .lock")
     } else if text.starts_with('.') && !(is_folder && package(path).is_some()) {
         Some(HIDDEN)
@@ -99,6 +99,8 @@ mod tests {
             files.map(|file| rules.rule(file.as_bytes(), false).is_some()),
             [true, true, true, false, false]
         );
+        assert!(rules.rule(b"M.cocatalog/writelock", false).is_some());
+        assert_eq!(rules.rule(b"Notes/writelock", false), None);
         assert!(Exclusions::new(&["{a".into()]).is_err());
     }
 }

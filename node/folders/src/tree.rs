@@ -135,6 +135,11 @@ pub(crate) fn has_ending(path: &[u8], ending: &str) -> bool {
     path[path.len().saturating_sub(ending.len())..].eq_ignore_ascii_case(ending.as_bytes())
 }
 
+/// The catalog that `path` locks, if it is the file that Capture One keeps in a catalog while that is open.
+pub fn locked_by_capture_one(path: &[u8]) -> Option<&[u8]> {
+    path.strip_suffix(b"/writelock").filter(|catalog| has_ending(catalog, ".cocatalog"))
+}
+
 /// The package that a path belongs to: files that open only together. Lightroom's goes by the path of its catalog.
 pub fn package(path: &[u8]) -> Option<&[u8]> {
     ancestors(path).rev().chain([path]).find_map(|part| {

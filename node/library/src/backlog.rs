@@ -18,9 +18,13 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::restore::document::FailedFileDoc;
+use crate::watches::WatchSettings;
 
 /// Files and folders that `status` names; all of them are counted.
 const MAX_NAMED: usize = 1000;
+
+/// The code of the gap of a folder that has not been scanned since the start, or since it was added or came back.
+pub(crate) const UNSCANNED: &str = "folder-unscanned";
 
 /// By path.
 pub type Gaps = BTreeMap<String, Gap>;
@@ -98,6 +102,9 @@ impl Backlog {
                 state.replace(Inlet::of_folder(&working), gaps);
                 state.replace(Inlet::Working, Gaps::new());
             }
+            for folder in store.as_deref().map(WatchSettings::protected).unwrap_or_default() {
+                state.add_unscanned(&folder);
+            }
             Ok(Arc::new(Self {
                 changed: Signal::default(),
                 store,
@@ -161,6 +168,12 @@ impl Backlog {
         }
     }
 
+    /// Counts `folder` as a gap until its watcher reports on it.
+    pub(crate) fn add_unscanned(&self, folder: &Path) {
+        self.state.lock().add_unscanned(folder);
+        self.changed.raise();
+    }
+
     /// Drops the gaps of the inlets that are `ended`.
     pub async fn close(self: &Arc<Self>, ended: impl Fn(&Inlet) -> bool) {
         let ended = self.inlets().into_iter().filter(ended).map(|inlet| (inlet, Gaps::new())).collect();
@@ -200,6 +213,17 @@ impl Backlog {
 }
 
 impl State {
+    fn add_unscanned(&mut self, folder: &Path) {
+        let inlet = Inlet::of_folder(folder);
+        let mut gaps = self.inlets.get(&inlet).cloned().unwrap_or_default();
+        gaps.retain(|_, gap| gap.reason.code() != UNSCANNED);
+        let reason =
+            Notice::from("this folder is still being checked for new and changed files").coded(UNSCANNED);
+        gaps.entry(folder.display().to_string())
+            .or_insert(Gap { is_under_way: true, ..file_gap(reason, None) });
+        self.replace(inlet, gaps);
+    }
+
     fn replace(&mut self, inlet: Inlet, mut gaps: Gaps) {
         let (mut before, mut changed) = (self.inlets.remove(&inlet).unwrap_or_default(), Vec::new());
         for (path, gap) in &mut gaps {
@@ -257,7 +281,9 @@ mod tests {
         let backlog = Backlog::open(Some(Arc::clone(&store))).await.expect("opens");
         backlog.report(Vec::new()).await;
         let rows = store.gaps().expect("read").into_iter().map(|(inlet, path, _)| (inlet, path));
-        assert_eq!(Vec::from_iter(rows), [(Inlet::of_folder(Path::new("/work")), photo)]);
-        assert_eq!(backlog.document(None).files, 1);
+        let inlet = Inlet::of_folder(Path::new("/work"));
+        assert_eq!(Vec::from_iter(rows), [(inlet.clone(), "/work".into()), (inlet, photo)]);
+        let document = backlog.document(None);
+        assert_eq!((document.files, document.under_way), (2, 1), "the folder counts until it is scanned");
     }
 }

@@ -7,6 +7,8 @@ use std::time::SystemTime;
 
 use chrono::{Local, TimeZone};
 use safelight_common::{Content, Progress, RawPath, Reporter, blocking};
+use safelight_drive::folder::marker::Marker;
+use safelight_drive::volumes::mounts::find_on;
 use safelight_engine::Engine;
 use safelight_media::Want;
 use safelight_platform::device::{label, removable};
@@ -62,7 +64,24 @@ pub struct CardDoc {
 
 /// Lists the mounted cards, each with a mark that tells it from the next one there. Blocks.
 pub fn plugged_in() -> BTreeSet<(PathBuf, String)> {
-    removable().into_iter().filter(|(folder, _)| !of_cameras(folder).is_empty()).collect()
+    removable().into_iter().filter(|(folder, _)| is_card(folder)).collect()
+}
+
+/// Blocks.
+fn is_card(drive: &Path) -> bool {
+    !of_cameras(drive).is_empty() && !has_volume(drive)
+}
+
+/// Whether a backup lies at the top of the drive or in a folder there. A backup drive may also hold the copy of a card. Blocks.
+fn has_volume(drive: &Path) -> bool {
+    let inside =
+        drive.read_dir().into_iter().flatten().take(MAX_TOP_NAMES).flatten().map(|entry| entry.path());
+    inside.chain([drive.to_owned()]).any(|folder| matches!(Marker::read(&folder), Ok(Some(_))))
+}
+
+/// Whether one of this computer's volumes is on the drive, however deep. Blocks.
+fn has_own_volume(engine: &Engine, drive: &Path) -> bool {
+    engine.volumes.all().iter().any(|(volume, (folder, _))| find_on(drive, *volume, folder).is_some())
 }
 
 /// Whether the drive mounted at `folder` shows any sign of being a camera's card. Blocks.
@@ -84,10 +103,14 @@ fn of_cameras(folder: &Path) -> Vec<PathBuf> {
     FILMS.iter().chain([&PHOTOS]).map(|name| folder.join(name)).filter(may_be_there).collect()
 }
 
-/// Describes the card at `folder`, if a camera has written there.
+/// Describes the card at `folder`, if a camera has written there and it is no backup drive.
 pub async fn card_at(engine: &Arc<Engine>, folder: &Path, reporter: &Reporter) -> Option<CardDoc> {
     let (folder, reporter) = (folder.to_owned(), reporter.clone());
+    let own = Arc::clone(engine);
     let (card, newest) = blocking(move || {
+        if has_own_volume(&own, &folder) {
+            return None;
+        }
         let (mut card, samples) = card(&folder, &reporter)?;
         let mut examiner = examiner();
         for sample in &samples[samples.len().saturating_sub(MAX_SAMPLES)..] {
@@ -153,6 +176,9 @@ mod tests {
     use std::fs;
     use std::time::{Duration, UNIX_EPOCH};
 
+    use safelight_drive::{FsVolume, VolumeSpec};
+    use safelight_proto::id::LibraryId;
+
     use super::*;
 
     #[test]
@@ -175,6 +201,17 @@ mod tests {
         assert_eq!((found.files, found.bytes), (3, 15));
         assert!(found.day.is_some_and(|day| day.starts_with("2024-10-0")));
         assert!(samples.len() == 2 && samples[1].ends_with("IMG_0002.CR3"));
+    }
+
+    #[tokio::test]
+    async fn a_backup_drive_with_the_copy_of_a_card_is_no_card() {
+        let drive = tempfile::tempdir().unwrap();
+        let [photos, backup] = ["DCIM", "Backups"].map(|name| drive.path().join(name));
+        fs::create_dir(photos).and_then(|()| fs::create_dir(&backup)).unwrap();
+        assert!(is_card(drive.path()));
+        let spec = VolumeSpec { library: LibraryId([1; 32]), media: None, capacity: None, site: None };
+        FsVolume::create(&backup, spec).await.unwrap().shutdown().await;
+        assert!(!is_card(drive.path()));
     }
 
     #[test]

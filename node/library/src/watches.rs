@@ -185,8 +185,12 @@ pub struct Shared {
     pub(crate) adding: Mutex<()>,
     /// It was found at the last try.
     pub(crate) is_here: AtomicBool,
-    /// It was not, although a drive was mounted in its place.
+    /// It was not, although its drive, or another in that drive's place, was mounted.
     pub(crate) is_gone: AtomicBool,
+    /// It has come back, or may be another, since the last whole scan began.
+    pub(crate) needs_whole_scan: AtomicBool,
+    /// Files that were pending when another drive took its path. The watcher turns them into a gap.
+    pub(crate) left_on_other_drive: AtomicU64,
     /// Where, if that was not at its own path.
     pub(crate) moved_to: Mutex<Option<PathBuf>>,
     /// A person has said that its present changes are meant.

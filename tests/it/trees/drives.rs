@@ -29,8 +29,6 @@ fn an_unplugged_drive_is_safe_is_found_under_another_name_and_is_not_replaced_by
     let job = tree(&second.join("Adams"));
     drop(drive);
 
-    // The top of a drive is dated to the second.
-    std::thread::sleep(std::time::Duration::from_secs(1));
     let _other = Plugged::at(&first, &cluster.place("other"), "ext4");
     write(&first, "Leaflet.pdf", b"thank you");
     cluster.until("studio", "she is asked", |status| {
@@ -54,8 +52,6 @@ fn two_drives_of_one_name_are_told_apart_by_following_the_advice() {
     cluster.ask("studio", &words!["watch", "add", shared]).done();
     recorded(&cluster, &shared);
     drop(first);
-    // The top of a drive is dated to the second.
-    std::thread::sleep(std::time::Duration::from_secs(1));
     let second = plug("Blue", "blue");
     write(&blue, "Wedding/1.jpg", b"of the Browns");
     drop(second);

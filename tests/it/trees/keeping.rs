@@ -90,3 +90,18 @@ fn a_freed_job_that_is_left_out_keeps_its_path() {
     cluster.ask("studio", &words!["working", "restore", "Smith"]).done();
     assert_eq!(tree(&work), all);
 }
+
+#[test]
+fn an_open_capture_one_catalog_is_backed_up_without_its_lock_and_is_not_written_to() {
+    let (cluster, work) = studio();
+    ["writelock", "Adjustments/1.comask"]
+        .iter()
+        .for_each(|name| write(&work.join("M.cocatalog"), name, b"x"));
+    let listed = || cluster.ask("studio", &words!["files", "--folder", work]).out;
+    cluster.until("studio", "the mask is in", |_| listed().contains("1.comask"));
+    assert!(!listed().contains("writelock"));
+    let mask = "M.cocatalog/Adjustments/1.comask";
+    fs::remove_file(work.join(mask)).expect("deleted");
+    let said = cluster.ask("studio", &words!["working", "restore", "--only", mask]);
+    assert!(!work.join(mask).exists() && format!("{said:?}").contains("is open"), "{said:#?}");
+}

@@ -9,6 +9,8 @@ use crate::support::camera::shoot;
 use crate::support::{Cluster, fs};
 
 mod drives;
+#[cfg(target_os = "linux")]
+mod identity;
 mod jobs;
 mod keeping;
 mod mishaps;

@@ -35,7 +35,7 @@ fn find_in(place: &Path, depth: usize, volume: VolumeId, home: &Path) -> Option<
 }
 
 /// The drive may have another name or letter now, and the volume is in the same folder on it.
-fn find_on(drive: &Path, volume: VolumeId, home: &Path) -> Option<PathBuf> {
+pub fn find_on(drive: &Path, volume: VolumeId, home: &Path) -> Option<PathBuf> {
     std::iter::once(drive.to_owned())
         .chain(tails(home).map(|tail| drive.join(tail)))
         .find(|folder| matches!(Marker::read(folder), Ok(Some(marker)) if marker.volume == volume))

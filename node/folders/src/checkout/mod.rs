@@ -15,7 +15,7 @@ pub use self::execute::{Outcome, execute};
 use crate::disk::{Found, Stat};
 use crate::names::Renamed;
 use crate::scan::Scan;
-use crate::tree::{Edits, Path, bare, missing, on_disk, package};
+use crate::tree::{Edits, Path, bare, locked_by_capture_one, missing, on_disk, package};
 
 /// What is to become of a path.
 #[derive(Debug, Clone)]
@@ -135,6 +135,7 @@ pub fn checkout(scan: &Scan, wanted: &Wanted, facts: &dyn Facts) -> Plan {
     let open: BTreeSet<&[u8]> = logs
         .filter(|path| scan.stat(path).is_some_and(|stat| !stat.has_log))
         .chain(scan.locks.keys().map(|path| &path[..]))
+        .chain(scan.found.keys().filter_map(|path| locked_by_capture_one(path)))
         .collect();
     for (path, wish) in &wanted.wishes {
         let is_forced = wanted.forced.contains(path);

@@ -89,7 +89,7 @@ pub(super) fn reason(refusal: Refusal) -> &'static str {
         Refusal::Unavailable => NOT_IN_LIBRARY,
         Refusal::Unseen => "it cannot be read here, or its folder cannot",
         Refusal::Open => {
-            "this catalog is open. Close its program. If that is not running, delete the .lock or -shm file beside the catalog"
+            "this catalog is open. Close its program. If that is not running, delete the .lock, -shm or writelock file beside the catalog"
         }
         Refusal::Excluded => {
             "you have left its folder out of the backup. Take that back, or restore to another folder"

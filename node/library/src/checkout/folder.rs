@@ -17,10 +17,9 @@ use safelight_folders::scan::{Scan, Scope, scan};
 use safelight_folders::tree::{Edits, Tree, is_frame, looks_damaged, parent};
 use safelight_folders::view::{confined, latest};
 use safelight_folders::wanted::{inherit, on_another_drive};
-use safelight_folders::whereabouts::Identity;
+use safelight_folders::whereabouts::{DriveId, Identity, Sameness};
 use safelight_platform::device::has_windows_names;
 use safelight_platform::fs::access::is_closed_for_privacy;
-use safelight_platform::fs::file::is_mount;
 use safelight_platform::path::real;
 use safelight_proto::id::HistoryId;
 use safelight_proto::journal::{Item, Presence};
@@ -196,7 +195,7 @@ impl Folder {
     /// Safelight only reads, may be a stranger.
     pub fn mount(&self, is_named: bool) -> Result<Mounted, Failure> {
         let _alone = self.lock();
-        let last = self.state()?.place;
+        let FolderState { place: last, pending_files, .. } = self.state()?;
         // A folder that a Mac keeps closed would pass for one that is not there.
         if let Some(refusal) = self.path.read_dir().err().filter(is_closed_for_privacy) {
             return Err(Failure::new(why_unreadable(&refusal)));
@@ -216,14 +215,20 @@ impl Folder {
         }
         let is_recent = |last: &Place| {
             last.top.as_path() == top
-                && last.device.is_some()
+                && last.drive_id.is_some()
+                && last.born_ns == place::born_ns(&top)
                 && last.seen_ms.abs_diff(wall_millis()) < SEEN_MS
                 && place::is_at(last)
         };
         let place = match last.clone().filter(is_recent) {
             Some(place) => place,
             None => {
-                let place = place::describe(&top);
+                let mut place = place::describe(&top);
+                // A drive that fails to report its id once keeps it.
+                let known = last.as_ref().and_then(|last| last.drive_id.clone()).filter(DriveId::is_known);
+                if identity == Identity::Same && !place.drive_id.as_ref().is_some_and(DriveId::is_known) {
+                    place.drive_id = known.or(place.drive_id);
+                }
                 // If the drive has left since it was judged, that describes its empty mount point.
                 if find()? != Some((top.clone(), identity)) {
                     return Err(self.gone());
@@ -231,17 +236,30 @@ impl Folder {
                 place
             }
         };
+        // The folder may have changed unseen, so it counts as pending until the watcher has scanned all of it.
+        let has_returned = !was_here || is_named || identity != Identity::Same;
+        let is_doubtful = has_returned || last.as_ref().is_some_and(|last| last.born_ns != place.born_ns);
+        let is_swapped = identity != Identity::Same
+            && !is_named
+            && last.as_ref().is_some_and(|last| place::compare_places(last, &place) != Sameness::Same);
         let mounted = self.mounted(place);
         let note_place = |state: &mut FolderState| {
             let before = state.place.replace(mounted.place.clone());
             if identity != Identity::Same {
                 state.displaced = before.filter(|_| !is_named);
             }
+            state.pending_files = state.pending_files.max(has_returned.into());
         };
         *self.shared.moved_to.lock() = Some(top).filter(|top| *top != real(&self.path));
+        self.shared.needs_whole_scan.fetch_or(is_doubtful, Ordering::Relaxed);
+        if is_swapped {
+            self.shared.left_on_other_drive.fetch_max(pending_files, Ordering::Relaxed);
+        }
         if identity != Identity::Same {
             self.change(&on_another_drive(&mounted.scan(&None, false)?), note_place)?;
-        } else if last.as_ref() != Some(&mounted.place) && !self.library.engine.home.is_full() {
+        } else if (has_returned || last.as_ref() != Some(&mounted.place))
+            && !self.library.engine.home.is_full()
+        {
             self.store().change_folder(self.id, &Edits::new(), note_place)?;
         }
         for heir in [Some(self.path.as_path()), self.unless_working()] {
@@ -280,60 +298,6 @@ impl Folder {
     /// The path that people see it under: its own, unless its drive has another name. Never blocks.
     pub fn now_at(&self) -> PathBuf {
         self.library.watches.now_at(&self.path)
-    }
-
-    /// Where the folder is whose path another has taken, if that is plugged in.
-    pub fn displaced(&self) -> Option<PathBuf> {
-        place::born_alike(&self.state().ok()?.displaced?)
-    }
-
-    /// Whether it is on another drive than before, under the same name, and no person has said so.
-    pub fn has_changed_drive(&self) -> bool {
-        self.state().is_ok_and(|state| {
-            state.displaced.zip(state.place).is_some_and(|(before, now)| {
-                now.drive_born_ns.is_none() || before.drive_born_ns != now.drive_born_ns
-            })
-        })
-    }
-
-    /// When it was last seen, if that is because its drive is unplugged.
-    pub fn unplugged_since_ms(&self) -> Result<Option<u64>, Failure> {
-        Ok(self.state()?.place.filter(place::is_unplugged).map(|place| place.seen_ms))
-    }
-
-    /// The drives that it was last seen on.
-    pub fn device(&self) -> Result<String, Failure> {
-        Ok(self.state()?.place.and_then(|place| place.device).unwrap_or(place::UNKNOWN_DEVICE.into()))
-    }
-
-    /// Whether it was deleted or moved, or its drive was replaced. Never blocks.
-    pub fn is_gone(&self) -> bool {
-        self.shared.is_gone.load(Ordering::Relaxed)
-    }
-
-    /// Makes a folder that is gone again, with all its files missing.
-    pub fn make_anew(&self) -> Result<(), Failure> {
-        if self.mount(false).is_err() && self.is_gone() {
-            std::fs::create_dir_all(&self.path).map_err(|_| self.gone())?;
-            self.mount(true)?;
-        }
-        Ok(())
-    }
-
-    fn gone(&self) -> Failure {
-        let place = self.state().ok().and_then(|state| state.place);
-        let is_gone = place.is_some_and(|place| {
-            !place.is_share && place.top.as_path() == real(&self.path) && is_mount(place.drive.as_path())
-        });
-        self.shared.is_gone.store(is_gone, Ordering::Relaxed);
-        let path = self.path.display().to_string();
-        *self.shared.moved_to.lock() = None;
-        if self.is_working() {
-            WorkingError::FolderGone { path }
-        } else {
-            WorkingError::WatchedFolderGone { path }
-        }
-        .into()
     }
 
     fn probes(&self) -> Result<Tree, Failure> {

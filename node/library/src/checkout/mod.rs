@@ -4,6 +4,7 @@
 //! scan ─▶ plan ─▶ rebuild what leaves, stage what comes ─▶ under the folder's lock: scan, plan, intents, writes, records
 //! ```
 
+pub mod absence;
 pub mod account;
 pub mod contents;
 pub mod drive;
@@ -87,7 +88,7 @@ impl Checkout {
             };
         }
         let mounted = self.mounted.clone();
-        // Staging marks the folder, so an empty mount point would pass for it afterwards.
+        // Without this check, the copies could fill the drive below an empty mount point.
         let make = move || mounted.still_there().map(|()| Staging::new(&mounted.drive.top));
         let made = tokio::time::timeout(PATIENCE, blocking(make)).await;
         Ok(Arc::clone(

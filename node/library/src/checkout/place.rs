@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use safelight_common::wall_millis;
 use safelight_drive::volumes::mounts::drive_of;
 use safelight_folders::tree::{Tree, files};
-use safelight_folders::whereabouts::{Identity, Sighting};
-use safelight_platform::device::{Device, mount_folders};
+use safelight_folders::whereabouts::{DriveId, Identity, Sameness, Sighting};
+use safelight_platform::device::{Device, file_system_id, keeps_birth_times, mount_folders, removable};
 use safelight_platform::fs::file::is_mount;
 use safelight_platform::fs::times::nanoseconds;
-use safelight_platform::path::canonical;
+use safelight_platform::path::{canonical, real};
 use safelight_proto::vocabulary::Media;
 use safelight_store::db::folders::Place;
 
@@ -22,85 +22,136 @@ pub const UNKNOWN_DEVICE: &str = "disk ?";
 const MAX_DRIVES: usize = 256;
 /// The top folder of FAT has no date. Systems then tell 1970, or the first day of 1980.
 const NO_DATE_NS: i64 = (10 * 365 + 4) * 86_400 * 1_000_000_000;
+const CAMERA_FOLDER: &str = "DCIM";
 
-/// Where the folder that was added as `path` is now, and what that is. `probes` are some of its files. If it `was_here` at the
-/// last scan, it is known without them.
+/// The reason why a folder is not found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Absence {
+    /// Its drive is known, and is not mounted.
+    Unplugged,
+    /// Nothing is mounted in its place, but its drive has no id, so it may be in use under another name.
+    Unidentified,
+    /// Its drive, or another in that drive's place, is mounted without it.
+    Gone,
+    /// Others may go on writing to a share that is not mounted here.
+    ShareUnavailable,
+}
+
+/// Finds and judges the folder that was added as `path`. `probes` are some of its files. If it `was_here` at the last scan, it
+/// is known without them.
 pub fn find(path: &Path, last: Option<&Place>, probes: &Tree, was_here: bool) -> Option<(PathBuf, Identity)> {
     let judge = |path: &Path| {
         let top = canonical(path).ok().filter(|top| top.is_dir())?;
-        let mut seen = sight(&top, probes, false);
-        let Some(last) = last else { return Some((top, Sighting { born_ns: None, ..seen }.identity(None))) };
-        let (before, now) = births(last, seen.born_ns);
-        seen.born_ns = now;
-        if before.is_none() && top == last.top.as_path() {
-            let is_mounted = is_mount(last.drive.as_path());
-            seen.is_marked |= is_mounted && was_here;
-            seen.probes += usize::from(!is_mounted);
+        let mut seen = probe(&top, probes);
+        if let Some(last) = last {
+            seen.drive = compare_drive(last, &top);
+            seen.birth = compare_birth(last, &top, seen.drive);
+            seen.is_beneath = seen.drive != Sameness::Same && lacks_mount(&top, last);
+            seen.is_marked |= was_here && top == last.top.as_path() && is_at(last);
         }
-        Some((top, seen.identity(before)))
+        Some((top, seen.identity()))
     };
-    let here = judge(path);
+    // Safelight may also be watching a card reader, whose cards do take each other's place.
+    let holds_cards = probes.keys().any(|path| path.starts_with(CAMERA_FOLDER.as_bytes()));
+    let is_card = !holds_cards && last.is_some_and(has_card_at_its_letter);
+    let here = judge(path).filter(|(_, identity)| !is_card || *identity == Identity::Replacement);
     let Some(last) = last.filter(|_| !matches!(here, Some((_, Identity::Same)))) else { return here };
-    let still = judge(last.top.as_path())
-        .filter(|(_, identity)| *identity == Identity::Same && (was_here || last.born_ns.is_some()));
+    let still = judge(last.top.as_path()).filter(|(top, identity)| {
+        *identity == Identity::Same && (was_here || recognize_drive(last, top) == Sameness::Same)
+    });
     still.or_else(|| elsewhere(last, probes).map(|top| (top, Identity::Same))).or(here)
 }
 
 /// The drive may have another name or letter now, and the folder is at the same path on it.
 fn elsewhere(last: &Place, probes: &Tree) -> Option<PathBuf> {
-    candidates(last).find(|top| sight(top, probes, true).is_moved(last.born_ns))
+    on_own_drive(last).find(|top| {
+        let birth = compare_birth(last, top, Sameness::Same);
+        Sighting { drive: Sameness::Same, birth, ..probe(top, probes) }.is_moved()
+    })
 }
 
-/// The same by its date of birth alone.
-pub fn born_alike(last: &Place) -> Option<PathBuf> {
-    candidates(last).find(|top| last.born_ns.is_some() && born_ns(top) == last.born_ns)
+/// Finds the folder by its drive alone, without looking at its files.
+pub fn find_by_drive(last: &Place) -> Option<PathBuf> {
+    on_own_drive(last).find(|top| compare_birth(last, top, Sameness::Same) != Sameness::Different)
 }
 
-fn candidates(last: &Place) -> impl Iterator<Item = PathBuf> {
+/// The directories at the folder's path on each mount of its drive.
+fn on_own_drive(last: &Place) -> impl Iterator<Item = PathBuf> {
     let below = last.top.as_path().strip_prefix(last.drive.as_path()).ok();
     drives(last)
         .into_iter()
         .filter_map(move |drive| Some(drive.join(below?).components().collect::<PathBuf>()))
-        .filter(|top| top.is_dir())
+        .filter(|top| top.is_dir() && recognize_drive(last, top) == Sameness::Same)
 }
 
-/// The drives at the usual places, and beside where the folder's was.
+/// The local drives, and whatever is mounted at the usual places or beside the folder's drive.
 fn drives(last: &Place) -> Vec<PathBuf> {
     let beside = last.drive.as_path().parent().map(|above| (above.to_owned(), 1));
-    let (mut places, mut drives) = (Vec::from_iter(mount_folders().into_iter().chain(beside)), Vec::new());
+    let mut places = Vec::from_iter(mount_folders().into_iter().chain(beside));
+    let mut drives = Vec::from_iter(removable().into_iter().map(|(point, _)| point));
     while let Some((place, depth)) = places.pop() {
         let inside = (depth > 0).then(|| place.read_dir()).into_iter().flatten().flatten().flatten();
         places.extend(inside.take(MAX_DRIVES).map(|entry| (entry.path(), depth - 1)));
-        drives.extend(is_mount(&place).then_some(place));
+        if !drives.contains(&place) && is_mount(&place) {
+            drives.push(place);
+        }
     }
     drives
 }
 
-/// A probe counts by its name alone, since it may have been edited, unless the look `is_strict`.
-fn sight(top: &Path, probes: &Tree, is_strict: bool) -> Sighting {
-    let hits = files(probes).filter(|(path, file)| {
-        stat(&top.join(as_path(path))).is_ok_and(|stat| !is_strict || stat.resembles(file))
-    });
+fn probe(top: &Path, probes: &Tree) -> Sighting {
+    let found =
+        files(probes).filter_map(|(path, file)| Some(stat(&top.join(as_path(path))).ok()?.resembles(file)));
+    let found = Vec::from_iter(found);
     let mut names = top.read_dir().into_iter().flatten().flatten();
-    let is_empty = names.all(|entry| safelight_common::clutter::is_clutter(&entry.file_name()));
     Sighting {
-        born_ns: born_ns(top),
         is_marked: is_marked(top),
-        is_empty,
+        is_empty: names.all(|entry| safelight_common::clutter::is_clutter(&entry.file_name())),
         probes: probes.len(),
-        hits: hits.count(),
+        hits: found.len(),
+        matches: found.iter().filter(|resembles| **resembles).count(),
+        ..Sighting::default()
     }
 }
 
-fn born_ns(top: &Path) -> Option<i64> {
-    Some(nanoseconds(top.metadata().ok()?.created().ok()?)).filter(|born| *born > NO_DATE_NS)
+/// Compares the drive that holds `path` with the folder's, by their ids.
+fn compare_drive(last: &Place, path: &Path) -> Sameness {
+    match &last.drive_id {
+        Some(id) if id.is_known() => id.compare(&DriveId::new(file_system_id(path))),
+        _ => Sameness::Unknown,
+    }
 }
 
-/// The folder's date of birth as it was `last` seen and as it is `now`. On a share that has changed it, neither tells anything:
-/// Samba gives a folder that was not made through it the oldest of its other dates.
-fn births(last: &Place, now: Option<i64>) -> (Option<i64>, Option<i64>) {
-    let is_made_up = last.is_share && now != last.born_ns && is_mount(last.drive.as_path());
-    if is_made_up { (None, None) } else { (last.born_ns, now) }
+/// Like [`compare_drive`], but a record from before ids goes by when its drive was formatted, or else by the disk's serial number.
+fn recognize_drive(last: &Place, path: &Path) -> Sameness {
+    if last.drive_id.is_some() && !last.is_share {
+        return compare_drive(last, path);
+    }
+    let is_same_disk = |device: Device| device.is_known() && Some(device.identity(None)) == last.device;
+    match Sameness::of_births(last.drive_born_ns, born_ns(drive_of(path))) {
+        Sameness::Unknown if Device::of(path).is_ok_and(is_same_disk) => Sameness::Same,
+        by_birth => by_birth,
+    }
+}
+
+pub fn born_ns(top: &Path) -> Option<i64> {
+    let born = nanoseconds(top.metadata().ok()?.created().ok()?);
+    (born > NO_DATE_NS && keeps_birth_times(top)).then_some(born)
+}
+
+fn compare_birth(last: &Place, top: &Path, drive: Sameness) -> Sameness {
+    let now = born_ns(top);
+    match Sameness::of_births(last.born_ns, now) {
+        // A drive has only one top folder, and some drivers give it the time of mounting.
+        Sameness::Different if drive == Sameness::Same && last.top == last.drive => Sameness::Unknown,
+        // Samba gives a folder that was not made through it the oldest of its other dates.
+        Sameness::Different if last.is_share && is_mount(last.drive.as_path()) => Sameness::Unknown,
+        // The folder's own file system had no birth times.
+        Sameness::Unknown if now.is_some() && drive != Sameness::Same && !last.is_share => {
+            Sameness::Different
+        }
+        birth => birth,
+    }
 }
 
 pub fn describe(top: &Path) -> Place {
@@ -109,6 +160,7 @@ pub fn describe(top: &Path) -> Place {
     Place {
         top: top.to_owned().into(),
         drive: drive.to_owned().into(),
+        drive_id: Some(DriveId::new(file_system_id(top))),
         is_share: device.as_ref().is_some_and(|device| device.media == Some(Media::Nas)),
         device: Some(device.map_or_else(|| UNKNOWN_DEVICE.into(), |device| device.identity(None))),
         born_ns: born_ns(top),
@@ -119,17 +171,57 @@ pub fn describe(top: &Path) -> Place {
 
 /// Whether the folder is still where it was found.
 pub fn is_at(place: &Place) -> bool {
-    let (before, now) = births(place, born_ns(place.top.as_path()));
-    is_mount(place.drive.as_path()) && place.top.as_path().is_dir() && now == before
+    let top = place.top.as_path();
+    if !is_mount(place.drive.as_path()) || !top.is_dir() {
+        return false;
+    }
+    let drive = compare_drive(place, top);
+    drive != Sameness::Different && compare_birth(place, top, drive) != Sameness::Different
 }
 
-/// Whether the folder's own drive was taken away, so that nobody writes to it here.
-pub fn is_unplugged(place: &Place) -> bool {
-    let is_renamed = || {
-        place.drive_born_ns.is_some()
-            && drives(place).iter().any(|drive| born_ns(drive) == place.drive_born_ns)
+/// Whether nothing is mounted where the folder's drive would have to be for `path` to lead to it.
+pub fn lacks_mount(path: &Path, place: &Place) -> bool {
+    let depth = place.top.as_path().ancestors().position(|above| above == place.drive.as_path());
+    depth.is_some_and(|depth| real(path).ancestors().nth(depth).is_some_and(|point| !is_mount(point)))
+}
+
+/// Windows gives the letter of an unplugged drive to the next memory card, which does not replace that drive.
+fn has_card_at_its_letter(place: &Place) -> bool {
+    let point = place.drive.as_path();
+    cfg!(windows)
+        && point.parent().is_none()
+        && !place.top.as_path().starts_with(point.join(CAMERA_FOLDER))
+        && point.join(CAMERA_FOLDER).is_dir()
+        && compare_drive(place, point) == Sameness::Different
+}
+
+/// Explains why the folder that was added as `path` was not found.
+pub fn absence(path: &Path, place: &Place) -> Absence {
+    if place.is_share {
+        return Absence::ShareUnavailable;
+    }
+    let point = place.drive.as_path();
+    let is_replaced = is_mount(point)
+        && !has_card_at_its_letter(place)
+        && (place.top.as_path() == real(path) || compare_drive(place, point) != Sameness::Different);
+    if is_replaced || drives(place).iter().any(|drive| recognize_drive(place, drive) == Sameness::Same) {
+        return Absence::Gone;
+    }
+    let is_known = match &place.drive_id {
+        Some(id) => id.is_known(),
+        None => {
+            place.drive_born_ns.is_some() || place.device.as_ref().is_some_and(|disk| !disk.contains('?'))
+        }
     };
-    !place.is_share && !is_mount(place.drive.as_path()) && !is_renamed()
+    if is_known { Absence::Unplugged } else { Absence::Unidentified }
+}
+
+/// Compares the drives of two records.
+pub fn compare_places(one: &Place, other: &Place) -> Sameness {
+    match one.drive_id.as_ref().zip(other.drive_id.as_ref()).map(|(one, other)| one.compare(other)) {
+        None | Some(Sameness::Unknown) => Sameness::of_births(one.drive_born_ns, other.drive_born_ns),
+        Some(by_id) => by_id,
+    }
 }
 
 #[cfg(test)]
@@ -145,5 +237,32 @@ mod tests {
             let (_, identity) = find(&top, Some(&last), &Tree::new(), true).unwrap();
             assert_eq!((identity == Identity::Same, is_at(&last)), (is_share, is_share));
         }
+    }
+
+    #[test]
+    fn a_record_from_before_drive_ids_still_finds_its_folder() {
+        let folder = tempfile::tempdir().unwrap();
+        let top = canonical(folder.path()).unwrap();
+        let mut stored = serde_json::to_value(describe(&top)).unwrap();
+        stored.as_object_mut().unwrap().remove("drive_id").unwrap();
+        let last: Place = serde_json::from_value(stored).unwrap();
+        assert_eq!(find(&top, Some(&last), &Tree::new(), false), Some((top, Identity::Same)));
+    }
+
+    #[test]
+    fn only_a_known_drive_is_unplugged() {
+        let folder = tempfile::tempdir().unwrap();
+        let here = describe(&canonical(folder.path()).unwrap());
+        let top = here.top.as_path().join("T7");
+        let absence_of = |id: Option<&str>| {
+            let drive_id = Some(DriveId::new(id.map(Into::into)));
+            absence(
+                &top,
+                &Place { top: top.clone().into(), drive: top.clone().into(), drive_id, ..here.clone() },
+            )
+        };
+        assert_eq!(absence_of(Some("1234abcd")), Absence::Unplugged);
+        assert_eq!(absence_of(None), Absence::Unidentified);
+        assert_eq!(absence(here.top.as_path(), &here), Absence::Gone);
     }
 }

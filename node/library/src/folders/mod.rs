@@ -231,7 +231,7 @@ impl Explain for FolderError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::CatalogIsOpen { .. } => {
-                "close that program. If it is not running, delete the .lock or -shm file beside the catalog"
+                "close that program. If it is not running, delete the .lock, -shm or writelock file beside the catalog"
                     .into()
             }
             _ => notice!(

@@ -63,6 +63,13 @@ pub async fn choose(library: &Arc<Library>, value: &str) -> Result<Vec<Notice>, 
         .await?;
     }
     library.watches.recorded.raise();
+    if let Ok(new) = Folder::working(library) {
+        // Beneath an unplugged drive the marker alone proves nothing. The watcher reports it if this fails.
+        let _ = new
+            .with(|new| if new.is_beneath_its_drive()? { new.mount(true).map(drop) } else { Ok(()) })
+            .await;
+        new.expect_scan();
+    }
     Ok(told)
 }
 
@@ -121,7 +128,7 @@ fn hand_over(old: &Folder, new: &Path) -> Result<Former, Failure> {
     Ok(match top {
         _ if !(has_files || is_damaged || old.library.backlog.is_open(&old.inlet())) => Former::NotNeeded,
         Some(top) if top.starts_with(real(new)) => Former::NotNeeded,
-        None if old.unplugged_since_ms()?.is_none() => Former::NotFound,
+        None if old.away()?.is_none() => Former::NotFound,
         _ => Former::Watched,
     })
 }

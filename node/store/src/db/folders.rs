@@ -8,6 +8,7 @@ use redb::{ReadableTable, TableDefinition, WriteTransaction};
 use safelight_common::RawPath;
 use safelight_folders::scan::Recorded;
 use safelight_folders::tree::{Edits, Tree, join, published};
+use safelight_folders::whereabouts::DriveId;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{Change, FileItem, Item, Presence};
 use serde::{Deserialize, Serialize};
@@ -56,6 +57,9 @@ pub struct FolderState {
     pub follows: Option<([u8; 16], u64)>,
     /// The moment of this time is to be pinned.
     pub pin_ms: Option<u64>,
+    /// About how many files were seen and wait to be stored. At least one until the folder was scanned after it came back.
+    #[serde(default)]
+    pub pending_files: u64,
 }
 
 /// Where a folder was last seen.
@@ -65,6 +69,9 @@ pub struct Place {
     pub top: RawPath,
     /// Where its drive was mounted.
     pub drive: RawPath,
+    /// `None` in a record of an earlier version, until the folder is seen again.
+    #[serde(default)]
+    pub drive_id: Option<DriveId>,
     pub is_share: bool,
     /// The drives below it, as a volume's record names them.
     #[serde(default)]
@@ -227,10 +234,17 @@ impl Store {
 
     /// Adds a folder, in one transaction with the end of its [`Self::released_records`].
     pub fn add_folder(&self, path: &Path, tree: &Edits, watched: Option<&Path>) -> Result<()> {
-        let (id, (place, displaced, head, merged, follows, pin_ms)) =
-            (FolderId::of(path), Default::default());
-        let state =
-            FolderState { path: path.to_owned().into(), place, displaced, head, merged, follows, pin_ms };
+        let id = FolderId::of(path);
+        let state = FolderState {
+            path: path.to_owned().into(),
+            place: None,
+            displaced: None,
+            head: None,
+            merged: Vec::new(),
+            follows: None,
+            pin_ms: None,
+            pending_files: 0,
+        };
         self.db.write(|write| {
             write.delete_table(Released::new(&released_table(watched)))?;
             write.open_table(FOLDERS)?.insert(&id.0[..], &*serde_json::json!(state).to_string())?;

@@ -15,7 +15,7 @@ use folder_simulations::snapshot::{Context, snapshot};
 use folder_simulations::tree::{Path, Tree, ancestors, apply, files, is_within, package, parent, published};
 use folder_simulations::view::latest;
 use folder_simulations::wanted::{inherit, on_another_drive};
-use folder_simulations::whereabouts::{Identity, Sighting};
+use folder_simulations::whereabouts::{Identity, Sameness, Sighting};
 use safelight_proto::id::NodeId;
 use safelight_proto::journal::{FileItem, Item, Presence, Subject};
 
@@ -157,13 +157,14 @@ impl Studio {
         let probes = contents(&self.home.tree, &[Presence::There]);
         let hits = probes.keys().filter(|path| self.drive.nodes.contains_key(*path)).count();
         let sighting = Sighting {
-            born_ns: Some(self.drive.born_ns),
+            birth: Sameness::of_births(Some(self.drive.born_ns), Some(self.home.born_ns)),
             is_marked,
             is_empty: self.drive.nodes.is_empty(),
             probes: probes.len(),
             hits,
+            ..Sighting::default()
         };
-        let identity = sighting.identity(Some(self.home.born_ns));
+        let identity = sighting.identity();
         if matches!(identity, Identity::Replacement | Identity::Stranger) {
             let edits = on_another_drive(&self.scan(false, world));
             apply(&mut self.home.tree, edits);

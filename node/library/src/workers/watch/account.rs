@@ -7,7 +7,7 @@ use safelight_common::units::quoted;
 use safelight_common::{Failure, Notice, Step, notice, timing, wall_millis};
 use safelight_folders::disk::Found;
 use safelight_folders::scan::Scan;
-use safelight_folders::tree::{Path, ancestors, files, package, parent};
+use safelight_folders::tree::{Edits, Path, ancestors, files, package, parent};
 use safelight_proto::journal::Presence;
 use safelight_store::db::backlog::Gap;
 
@@ -15,7 +15,8 @@ use super::catalogs::{is_paused, open_note};
 use super::gathering::ONLY_HERE;
 use super::remarks::reminder;
 use super::watcher::Watcher;
-use crate::backlog::{Gaps, file_gap};
+use crate::backlog::{Gaps, UNSCANNED, file_gap};
+use crate::checkout::absence::Away;
 use crate::checkout::drive::Drive;
 use crate::checkout::folder::Folder;
 use crate::folders::alarm::Alarm;
@@ -36,6 +37,9 @@ const QUEUED: &str = "queued";
 const STUCK: &str = "folder-stuck";
 /// The code of the gap of a drive that is away, and may have files that the library lacks.
 const UNPLUGGED: &str = "folder-unplugged";
+/// The code of the gap of a drive that is away and has no id.
+const UNIDENTIFIED: &str = "folder-unidentified";
+const HAS_NO_ID: &str = "its drive is not here, and Safelight cannot recognise that drive under another name. Plug it in, or watch the folder where it is now";
 const LEFT_EARLY: &str = "its drive was unplugged before the latest changes were backed up. Plug it in again";
 const WAS_EXCLUDED: &str = "its drive may have files that you no longer leave out. Plug it in";
 const STILL_AWAY: &str = "its drive was unplugged before the latest changes were backed up, and the one that is here now may be another. Plug the first in again, and answer the question about missing files";
@@ -96,11 +100,15 @@ impl Watcher {
         // What was a gap before stays one until it is in.
         let (mut before, held) =
             (library.backlog.gaps(&self.folder.inlet()), self.folder.shared.held.lock().clone());
+        for point in unmounted(scan).map(|path| shown(path)) {
+            let left_early = before.remove(&point).filter(|gap| gap.reason.code() == UNPLUGGED);
+            gaps.extend(left_early.map(|gap| (point, gap)));
+        }
         let own = self.folder.path.display().to_string();
         let was_late = [&shown(b""), &own]
             .into_iter()
             .filter_map(|top| before.get(top))
-            .any(|gap| [QUEUED, UNPLUGGED, STUCK].contains(&gap.reason.code()));
+            .any(|gap| [QUEUED, UNPLUGGED, STUCK, UNSCANNED, UNIDENTIFIED].contains(&gap.reason.code()));
         let may_be_another = course.missing > 0 || scan.gone().next().is_some();
         let away = before.get(&own).filter(|gap| may_be_another && gap.reason.code() == UNPLUGGED);
         let away =
@@ -160,8 +168,72 @@ impl Watcher {
         let (remarks, displaced) = self.remarks(drive, scan).await;
         course.notes.extend(remarks);
         gaps.extend(displaced.map(|top| (top.display().to_string(), file_gap(DISPLACED, None))));
+        // Pending files are written down before they are shown, and struck off only after their gaps are written.
+        let waiting = course.tally.waiting;
+        if waiting > 0 {
+            self.keep_pending(waiting).await;
+        }
         library.watches.note(self.subject.clone(), course);
         library.backlog.report(vec![(self.folder.inlet(), gaps)]).await;
+        if waiting == 0 {
+            self.keep_pending(0).await;
+        }
+    }
+
+    /// Persists whether files wait. They are no gap yet, but become one if their drive leaves, also while Safelight is off.
+    async fn keep_pending(&self, files: u64) {
+        let written = self.folder.with(move |folder| {
+            if (folder.state()?.pending_files > 0) != (files > 0) {
+                folder.store().change_folder(folder.id, &Edits::new(), |state| {
+                    let is_unscanned = folder.shared.needs_whole_scan.load(Ordering::Relaxed);
+                    state.pending_files = files.max(is_unscanned.into());
+                })?;
+            }
+            Ok(())
+        });
+        if let Err(failure) = written.await {
+            tracing::debug!(%failure, "a folder's pending files are written with its next scan");
+        }
+    }
+
+    /// Asks for each drive that was mounted inside the folder and left with pending files. Call it before `settling` forgets them.
+    pub async fn report_inner_drives(&self, drive: &Drive, scan: &Scan) {
+        let backlog = &self.folder.library.backlog;
+        for point in unmounted(scan) {
+            let mut gaps = backlog.gaps(&self.folder.inlet());
+            let top = drive.at(point);
+            let pending =
+                self.settling.0.keys().filter(|path| ancestors(path).any(|above| above == &point[..]));
+            // After a restart only the gaps are left.
+            let counted = gaps.iter().filter(|(path, gap)| {
+                !gap.is_left_out
+                    && gap.reason.code() != ONLY_HERE
+                    && std::path::Path::new(path).starts_with(&top)
+            });
+            let files = pending.count().max(counted.count()) as u64;
+            if files > 0 {
+                ask_for_drive(&mut gaps, &top.display().to_string(), LEFT_EARLY, files, self.shoot());
+                backlog.report(vec![(self.folder.inlet(), gaps)]).await;
+            }
+        }
+    }
+
+    /// The folder is back, or another drive has its path. Nothing is known of it until the scan ends.
+    pub async fn report_return(&self) {
+        let backlog = &self.folder.library.backlog;
+        let left_behind = self.folder.shared.left_on_other_drive.swap(0, Ordering::Relaxed);
+        if left_behind > 0 {
+            let mut gaps = backlog.gaps(&self.folder.inlet());
+            ask_for_drive(
+                &mut gaps,
+                &self.folder.path.display().to_string(),
+                LEFT_EARLY,
+                left_behind,
+                self.shoot(),
+            );
+            backlog.report(vec![(self.folder.inlet(), gaps)]).await;
+        }
+        backlog.add_unscanned(&self.folder.path);
     }
 
     /// Files become overdue also while a slow or hanging drive is read. Never returns.
@@ -181,15 +253,16 @@ impl Watcher {
 
     /// The folder cannot be scanned. On a drive that is unplugged, it is as safe as it was last seen.
     pub async fn report_trouble(&self, why: Notice) {
-        let Ok(Some(seen_ms)) = self.folder.with(|folder| folder.unplugged_since_ms()).await else {
+        let found = self.folder.with(|folder| Ok((folder.away()?, folder.state()?.pending_files))).await;
+        let Ok((Some(Away { seen_ms, is_identified }), pending_files)) = found else {
             return self.report_stuck(why).await;
         };
         let (library, inlet, path) =
             (&self.folder.library, self.folder.inlet(), self.folder.path.display().to_string());
         let (last, mut gaps) = (library.watches.course(&self.subject), library.backlog.gaps(&inlet));
-        gaps.retain(|_, gap| gap.reason.code() != STUCK);
+        gaps.retain(|_, gap| ![STUCK, UNSCANNED, UNIDENTIFIED].contains(&gap.reason.code()));
         let queued = gaps.extract_if(.., |_, gap| gap.reason.code() == QUEUED);
-        let files = last.tally.waiting + queued.map(|(_, gap)| gap.files).sum::<u64>();
+        let files = pending_files.max(last.tally.waiting + queued.map(|(_, gap)| gap.files).sum::<u64>());
         gaps.values_mut().for_each(|gap| gap.is_under_way = false);
         self.hints.take();
         let was_widened = self.folder.shared.was_widened.swap(false, Ordering::Relaxed);
@@ -199,7 +272,14 @@ impl Watcher {
         if let Some(why) = why.or(was_widened.then_some(WAS_EXCLUDED)) {
             ask_for_drive(&mut gaps, &path, why, files.max(1), self.shoot());
         }
+        if !is_identified {
+            let reason = Notice::from(HAS_NO_ID).coded(UNIDENTIFIED);
+            gaps.entry(path.clone()).or_insert(file_gap(reason, self.shoot()));
+        }
         library.backlog.report(vec![(inlet, gaps)]).await;
+        // The gap stands for them now, and the owner can leave it out.
+        self.folder.shared.needs_whole_scan.store(false, Ordering::Relaxed);
+        self.keep_pending(0).await;
         let course = WatchState {
             unplugged_since_ms: Some(seen_ms),
             missing: last.missing,
@@ -216,6 +296,7 @@ impl Watcher {
             library.backlog.gaps(&inlet),
             notice!("nothing new in this folder is backed up: {}", why).coded(STUCK),
         );
+        gaps.retain(|_, gap| gap.reason.code() != UNSCANNED);
         gaps.entry(self.folder.path.display().to_string())
             .and_modify(|gap| gap.is_under_way = false)
             .or_insert(file_gap(reason, self.shoot()));
@@ -228,11 +309,16 @@ impl Watcher {
 }
 
 impl Folder {
+    /// The folder was just added. It is a gap at once, so that no verdict comes before its first scan.
+    pub fn expect_scan(&self) {
+        self.library.backlog.add_unscanned(&self.path);
+        self.shared.rescan();
+    }
+
     /// Less is left out from now on. If its drive is away, that is a gap at once, so that it lasts through a kill.
     pub async fn expect_more(&self) -> Result<(), Failure> {
         self.shared.was_widened.store(true, Ordering::Relaxed);
-        if self.shared.is_here.load(Ordering::Relaxed) || self.with(Self::unplugged_since_ms).await?.is_none()
-        {
+        if self.shared.is_here.load(Ordering::Relaxed) || self.with(Self::away).await?.is_none() {
             return Ok(());
         }
         let mut gaps = self.library.backlog.gaps(&self.inlet());
@@ -251,7 +337,7 @@ impl Folder {
 }
 
 fn ask_for_drive(gaps: &mut Gaps, path: &str, why: &'static str, files: u64, shoot: Option<&str>) {
-    if gaps.get(path).is_none_or(|known| known.is_left_out) {
+    if gaps.get(path).is_none_or(|known| known.is_left_out || known.reason.code() == UNSCANNED) {
         // With a new mark, an earlier choice to leave it out does not hold.
         let mark = Some(wall_millis());
         gaps.insert(
@@ -259,6 +345,11 @@ fn ask_for_drive(gaps: &mut Gaps, path: &str, why: &'static str, files: u64, sho
             Gap { files, mark, ..file_gap(Notice::from(why).coded(UNPLUGGED), shoot) },
         );
     }
+}
+
+/// The mount points inside the folder at which nothing is mounted.
+fn unmounted(scan: &Scan) -> impl Iterator<Item = &Path> {
+    scan.closed.iter().filter(|(_, why)| why.is_none()).map(|(path, _)| path)
 }
 
 /// The paths that no round can take in, and why.

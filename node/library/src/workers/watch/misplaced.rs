@@ -1,14 +1,11 @@
 //! Files that were saved at a folder's path while its drive was away. They lie on another drive, and its return hides them.
 
-use std::path::Path;
 use std::sync::atomic::Ordering;
 
 use safelight_drive::volumes::mounts::drive_of;
-use safelight_platform::fs::file::is_mount;
 use safelight_platform::fs::times::modified_ns;
 use safelight_platform::path::real;
 use safelight_store::db::backlog::{Gap, Inlet};
-use safelight_store::db::folders::Place;
 
 use crate::backlog::{Gaps, file_gap};
 use crate::checkout::folder::Folder;
@@ -17,7 +14,7 @@ use crate::ingest::survey::{Found, sources};
 /// Further files are counted by the folder that they are in.
 const MAX_NAMED: usize = 1000;
 const MISPLACED: &str = "it was saved here while this folder's drive was not at this path, so it lies on another drive. \
-    With the folder's drive unplugged, move it somewhere else. Then plug the drive in and move it back";
+    With the folder's drive unplugged, move it somewhere else. Then plug the drive in and move it back. If the folder is meant to be here now, choose it again";
 
 /// Puts those that can be seen into the backlog, and takes out those that are protected or gone. Hidden ones stay.
 pub async fn report(folder: &Folder) {
@@ -27,17 +24,10 @@ pub async fn report(folder: &Folder) {
         return;
     }
     let found = folder.with(move |folder| {
-        let is_exposed =
-            !is_at_its_path && folder.state()?.place.is_some_and(|place| lacks_mount(&folder.path, &place));
+        let is_exposed = !is_at_its_path && folder.is_beneath_its_drive()?;
         Ok((inlet(folder), if is_exposed { files(folder) } else { Gaps::new() }))
     });
     backlog.report(Vec::from_iter(found.await)).await;
-}
-
-/// Whether nothing is mounted where the folder's drive would have to be for `path` to lead to it. Blocks.
-fn lacks_mount(path: &Path, place: &Place) -> bool {
-    let depth = place.top.as_path().ancestors().position(|above| above == place.drive.as_path());
-    depth.is_some_and(|depth| real(path).ancestors().nth(depth).is_some_and(|point| !is_mount(point)))
 }
 
 /// Each drive that the path may lead to has its own, so that a look at one clears nothing of another. Blocks.

@@ -10,6 +10,7 @@ use safelight_folders::scan::{Count, Scan};
 use safelight_folders::settling::Settling;
 use safelight_folders::snapshot::Snapshot;
 use safelight_folders::tree::{Edits, Path};
+use safelight_folders::whereabouts::rolled_back;
 use safelight_platform::memory::release_free_memory;
 use safelight_platform::path::portable;
 use safelight_platform::watch::{ChangeHints, Changed};
@@ -113,6 +114,7 @@ pub struct Watcher {
 /// Takes in what happens in a folder that is `watched`, or else in the working folder.
 pub async fn keep(folder: Folder, subject: WatchTarget, watched: Option<WatchedFolder>) {
     let (settling, failed, counts, unsent, waits, within, hints, losses) = Default::default();
+    folder.library.backlog.add_unscanned(&folder.path);
     let gathered = Gathered::open(&folder.library, &folder.path).await;
     let (mut hurry, shared) = (folder.library.watches.hurry.subscribe(), Arc::clone(&folder.shared));
     let mut watcher = Watcher {
@@ -200,6 +202,7 @@ impl Watcher {
         }
         self.counts.extend(std::mem::take(&mut scan.counts));
         self.within = Some(scan.open.clone());
+        self.report_inner_drives(&drive, &scan).await;
         self.settling.observe(&scan, self.now_ms(), timing().file_settled.as_millis() as u64);
         let (mut due, scan) = (self.settling.due(&scan), Arc::new(scan));
         due.retain(|path| scan.stat(path).is_some_and(|stat| !is_paused(stat, scan.record(path))));
@@ -262,11 +265,25 @@ impl Watcher {
     }
 
     /// If it covered everything, it also returns whether the system tells of every change from now on.
-    async fn scan(&mut self) -> Result<(Drive, Scan, Option<bool>), Failure> {
-        let (mut within, hints) = (self.within.clone(), Arc::clone(&self.hints));
+    async fn scan(&self) -> Result<(Drive, Scan, Option<bool>), Failure> {
+        let mut scanning = std::pin::pin!(self.mount_and_scan());
+        if let Ok(scanned) = tokio::time::timeout(self.pace.patience, &mut scanning).await {
+            return scanned;
+        }
+        self.report_stuck("its drive is busy, or does not answer".into()).await;
+        scanning.await
+    }
+
+    async fn mount_and_scan(&self) -> Result<(Drive, Scan, Option<bool>), Failure> {
+        let mounted = self.folder.with(|folder| folder.mount(false)).await?;
+        let has_returned = self.folder.shared.needs_whole_scan.swap(false, Ordering::Relaxed);
+        if has_returned {
+            self.report_return().await;
+        }
+        let mut within = self.within.clone().filter(|_| !has_returned);
+        let hints = Arc::clone(&self.hints);
         let known: BTreeSet<Path> = self.settling.0.keys().cloned().collect();
-        let mut scanning = std::pin::pin!(self.folder.with(move |folder| {
-            let mounted = folder.mount(false)?;
+        let scanning = self.folder.with(move |folder| {
             let _alone = folder.lock();
             let touched = std::mem::take(&mut *folder.shared.touched.lock());
             within.iter_mut().for_each(|within| within.extend(touched.iter().cloned()));
@@ -275,16 +292,19 @@ impl Watcher {
             if scan.gone().any(|(path, _)| !known.contains(path)) && within.take().is_some() {
                 scan = mounted.scan(&None, false)?;
             }
+            let outdated = if has_returned { rolled_back(&scan, mounted.is_share()) } else { Edits::new() };
+            if !outdated.is_empty() {
+                folder.record(&outdated)?;
+                scan = mounted.scan(&None, false)?;
+            }
             let folders = scan.counts.iter().filter(|(_, count)| count.exists).map(|(path, _)| as_path(path));
             let is_local = !mounted.is_share() && scan.counts.values().all(|count| !count.has_mounts);
             let hears_all = within.is_none().then(|| hints.listen(&mounted.drive.top, folders) && is_local);
             Ok((mounted.drive, scan, hears_all))
-        }));
-        if let Ok(scanned) = tokio::time::timeout(self.pace.patience, &mut scanning).await {
-            return scanned;
-        }
-        self.report_stuck("its drive is busy, or does not answer".into()).await;
-        scanning.await
+        });
+        scanning.await.inspect_err(|_| {
+            self.folder.shared.needs_whole_scan.fetch_or(has_returned, Ordering::Relaxed);
+        })
     }
 
     /// Raises or ends the folder's alarm.

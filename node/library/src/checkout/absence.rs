@@ -1,0 +1,79 @@
+//! The state of a folder that is not found, or whose path another has taken. The methods block unless they say otherwise.
+
+use std::path::PathBuf;
+use std::sync::atomic::Ordering;
+
+use safelight_common::Failure;
+use safelight_folders::whereabouts::Sameness;
+
+use super::error::WorkingError;
+use super::folder::Folder;
+use super::place::{self, Absence};
+
+/// A folder whose drive is not mounted.
+pub struct Away {
+    pub seen_ms: u64,
+    /// Whether its drive would be recognised under another name. Otherwise it may be in use right now.
+    pub is_identified: bool,
+}
+
+impl Folder {
+    /// Where the folder is whose path another has taken, if that is plugged in.
+    pub fn displaced(&self) -> Option<PathBuf> {
+        place::find_by_drive(&self.state().ok()?.displaced?)
+    }
+
+    /// Whether it is on another drive than before, under the same name, and no person has said so.
+    pub fn has_changed_drive(&self) -> bool {
+        let places = self.state().ok().and_then(|state| state.displaced.zip(state.place));
+        places.is_some_and(|(before, now)| place::compare_places(&before, &now) != Sameness::Same)
+    }
+
+    pub fn away(&self) -> Result<Option<Away>, Failure> {
+        Ok(self.state()?.place.and_then(|place| {
+            let absence = place::absence(&self.path, &place);
+            matches!(absence, Absence::Unplugged | Absence::Unidentified)
+                .then_some(Away { seen_ms: place.seen_ms, is_identified: absence == Absence::Unplugged })
+        }))
+    }
+
+    /// Whether its path leads to the drive below the mount point, since nothing is mounted there.
+    pub fn is_beneath_its_drive(&self) -> Result<bool, Failure> {
+        Ok(self.state()?.place.is_some_and(|place| place::lacks_mount(&self.path, &place)))
+    }
+
+    /// The drives that it was last seen on.
+    pub fn device(&self) -> Result<String, Failure> {
+        Ok(self.state()?.place.and_then(|place| place.device).unwrap_or(place::UNKNOWN_DEVICE.into()))
+    }
+
+    /// Whether it was deleted or moved, or its drive was replaced. Never blocks.
+    pub fn is_gone(&self) -> bool {
+        self.shared.is_gone.load(Ordering::Relaxed)
+    }
+
+    /// Makes a folder that is gone again, with all its files missing.
+    pub fn make_anew(&self) -> Result<(), Failure> {
+        if self.mount(false).is_err() && self.is_gone() && !self.is_beneath_its_drive()? {
+            std::fs::create_dir_all(&self.path).map_err(|_| self.gone())?;
+            self.mount(true)?;
+        }
+        Ok(())
+    }
+
+    /// Notes that the folder was not found, and returns the failure that says so.
+    pub(super) fn gone(&self) -> Failure {
+        let place = self.state().ok().and_then(|state| state.place);
+        let is_gone = place.is_some_and(|place| place::absence(&self.path, &place) == Absence::Gone);
+        self.shared.is_gone.store(is_gone, Ordering::Relaxed);
+        self.shared.is_here.store(false, Ordering::Relaxed);
+        *self.shared.moved_to.lock() = None;
+        let path = self.path.display().to_string();
+        if self.is_working() {
+            WorkingError::FolderGone { path }
+        } else {
+            WorkingError::WatchedFolderGone { path }
+        }
+        .into()
+    }
+}

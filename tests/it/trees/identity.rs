@@ -1,0 +1,104 @@
+//! Drives are known by their ids, and work that waits on one is remembered.
+
+use std::time::{Duration, SystemTime};
+
+use serde_json::Value;
+
+use super::Plugged;
+use crate::reused::recorded;
+use crate::support::photos::write;
+use crate::support::{Cluster, fs, warns};
+use crate::words;
+
+fn lacks(status: &Value, text: &str) -> bool {
+    status["not_backed_up"].to_string().contains(text)
+}
+
+fn until_safe(cluster: &Cluster) {
+    cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
+}
+
+#[test]
+fn an_exfat_clone_is_not_taken_for_the_unplugged_drive_which_is_followed() {
+    let cluster = Cluster::easily_safe();
+    let [point, renamed, clone] = ["media/T7", "media/T7 1", "media/Clone"].map(|name| cluster.place(name));
+    let Some(drive) = Plugged::at(&point, &cluster.place("image"), "exfat") else { return };
+    let _clone = Plugged::at(&clone, &cluster.place("clone"), "exfat");
+    for top in [&point, &clone] {
+        write(top, "Adams/1.jpg", b"a photo");
+        let date = SystemTime::UNIX_EPOCH + Duration::from_secs(1_700_000_000);
+        fs::File::open(top.join("Adams/1.jpg")).and_then(|file| file.set_modified(date)).expect("dated");
+    }
+    cluster.ask("studio", &words!["watch", "add", point]).done();
+    until_safe(&cluster);
+    let listed = || cluster.ask("studio", &words!["watch", "list"]).done()["folders"][0].clone();
+    assert_eq!(listed()["tally"]["known"], 1, "a new folder is safe only once it is stored");
+    drop(drive);
+    cluster.until("studio", "it is unplugged", |status| {
+        listed()["last_seen"].is_string() && status["verdict"] == "safe"
+    });
+    let _drive = Plugged::at(&renamed, &cluster.place("image"), "exfat");
+    cluster.until("studio", "it is followed", |_| listed()["now_at"] == renamed.display().to_string());
+}
+
+#[test]
+fn an_earlier_image_of_the_drive_makes_no_edits() {
+    let cluster = Cluster::easily_safe();
+    let [point, image, copy] = ["media/T7", "image", "copy"].map(|name| cluster.place(name));
+    let plug = |image| Plugged::of_size(&point, image, "ext4", "16M");
+    let Some(drive) = plug(&image) else { return };
+    write(&point, "1.xmp", b"3 stars");
+    let date = SystemTime::now() - Duration::from_secs(7 * 86_400);
+    fs::File::open(point.join("1.xmp")).and_then(|file| file.set_modified(date)).expect("dated");
+    assert!(std::process::Command::new("sync").arg("-f").arg(&point).status().expect("runs").success());
+    fs::copy(&image, &copy).expect("copied");
+    write(&point, "1.xmp", b"5 stars");
+    cluster.ask("studio", &words!["watch", "add", point]).done();
+    until_safe(&cluster);
+    drop(drive);
+    cluster.until("studio", "it is unplugged", |_| {
+        cluster.ask("studio", &words!["watch", "list"]).done()["folders"][0]["last_seen"].is_string()
+    });
+    let _copy = plug(&copy);
+    cluster.until("studio", "she is asked", |status| warns(status, "1 file is missing"));
+}
+
+#[test]
+fn an_open_catalog_is_remembered_through_a_restart_and_an_export_beneath_its_drive() {
+    let mut cluster = Cluster::easily_safe();
+    let [point, image] = ["media/T7", "image"].map(|name| cluster.place(name));
+    let Some(drive) = Plugged::at(&point, &image, "ext4") else { return };
+    let jobs = point.join("Jobs");
+    write(&jobs, "Adams/1.jpg", b"a photo");
+    cluster.ask("studio", &words!["watch", "add", jobs]).done();
+    recorded(&cluster, &jobs);
+    ["Main.lrcat.lock", "Main.lrcat"].iter().for_each(|name| write(&jobs, name, name.as_bytes()));
+    cluster.until("studio", "it waits", |status| {
+        warns(status, "close Lightroom") && status["verdict"] == "safe"
+    });
+    cluster.kill("studio");
+    drop(drive);
+    cluster.start("studio");
+    assert_ne!(cluster.status("studio")["verdict"], "safe");
+    cluster.until("studio", "she is told", |status| lacks(status, "unplugged before"));
+
+    write(&jobs, "Adams/final.jpg", b"an export");
+    cluster.until("studio", "the export is named", |status| lacks(status, "final.jpg"));
+    assert!(!warns(&cluster.status("studio"), "missing in"));
+    cluster.ask("studio", &words!["watch", "leave-out"]).done();
+    until_safe(&cluster);
+}
+
+#[test]
+fn a_drive_inside_a_folder_that_leaves_with_pending_work_is_asked_for() {
+    let cluster = Cluster::easily_safe();
+    let [top, point] = ["Photos", "Photos/Films"].map(|name| cluster.place(name));
+    let Some(drive) = Plugged::at(&point, &cluster.place("image"), "ext4") else { return };
+    ["Main.lrcat.lock", "Main.lrcat", "a.jpg"].iter().for_each(|name| write(&point, name, name.as_bytes()));
+    cluster.ask("studio", &words!["watch", "add", top]).done();
+    until_safe(&cluster);
+    drop(drive);
+    cluster.until("studio", "she is told", |status| {
+        warns(status, "nothing is mounted") && lacks(status, "unplugged before")
+    });
+}
