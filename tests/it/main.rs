@@ -63,6 +63,7 @@ mod places;
 mod plan;
 mod planning;
 mod ransomware;
+mod readings;
 mod released;
 mod remainder;
 mod removal;

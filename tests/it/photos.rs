@@ -48,6 +48,18 @@ pub fn card(cluster: &Cluster) -> PathBuf {
     })
 }
 
+/// A copy of [`card`] for folders, where an empty photo counts as not backed up.
+pub fn card_without_empty_photos(cluster: &Cluster) -> PathBuf {
+    let card = card(cluster);
+    let copy = cluster.place("sound card");
+    for (path, (bytes, _)) in tree(&card) {
+        if bytes > 0 || path.extension().is_none_or(|ending| ending != "JPG") {
+            write(&copy, path.to_str().expect("UTF-8"), &fs::read(card.join(&path)).expect("readable"));
+        }
+    }
+    copy
+}
+
 /// Waits until `status` has nothing to complain of.
 fn until_all_is_safe(cluster: &Cluster) {
     eventually(|| {
@@ -62,7 +74,17 @@ fn until_all_is_safe(cluster: &Cluster) {
 fn a_card_that_is_safe_to_format_survives_the_studio() {
     let mut cluster = Cluster::three_sites();
     let card = card(&cluster);
-    let taken = cluster.ask("studio", &words!["ingest", card, "--shoot", "Smith", "--wait", "safe"]).done();
+    let ingest = words!["ingest", card, "--shoot", "Smith", "--wait", "safe"];
+    let mut taken = cluster.ask("studio", &ingest).done();
+    let damaged = column(&taken["files_damaged"], "path");
+    if !damaged.is_empty() {
+        // Most RAW files of the collection are only heads, and one JPEG is empty. No other file may hold the card up.
+        let heads =
+            ["CR2", "CR3", "IMG_0009.DNG", "DSC_0004.NEF", "nef", "ARW", "RAF", "RW2", "PEF", "IMG_0010.JPG"];
+        assert!(damaged.iter().all(|path| heads.iter().any(|end| path.ends_with(end))), "{damaged:?}");
+        cluster.ask("studio", &words!["watch", "leave-out", card]).done();
+        taken = cluster.ask("studio", &ingest).done();
+    }
     assert_eq!(taken["safe_to_format"], true, "{taken}");
     assert_same(&tree(&card), &after_a_fire(&mut cluster).0.join("Smith"));
 }
@@ -87,7 +109,8 @@ fn a_card_taken_in_as_an_archive_survives_the_studio() {
 #[test]
 fn a_card_copied_into_the_working_folder_survives_the_studio() {
     let mut cluster = Cluster::three_sites();
-    let (card, work) = (card(&cluster), cluster.place("work"));
+    let card = card_without_empty_photos(&cluster);
+    let work = cluster.place("work");
     cluster.ask("studio", &words!["config", "working.folder", work]).done();
     let went = tree(&card);
     for path in went.keys() {

@@ -224,6 +224,9 @@ pub struct WatchLeaveOut {
 pub struct LeftOutDoc {
     /// Files that were left out now.
     pub files: u64,
+    /// Stored files that looked damaged, and were accepted now.
+    #[serde(default)]
+    pub accepted: u64,
     /// What remains.
     pub not_backed_up: BacklogDoc,
 }
@@ -233,16 +236,15 @@ impl Action for WatchLeaveOut {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<LeftOutDoc>, Failure> {
-        let is_chosen =
-            |path: &Path| self.paths.is_empty() || self.paths.iter().any(|named| path.starts_with(named));
-        match app.library.backlog.leave_out(is_chosen).await? {
-            0 if !self.paths.is_empty() => {
-                Err(WatchError::NothingToLeaveOut { paths: self.paths.join(", ") }.into())
-            }
-            files => {
-                Ok(Outcome::done(LeftOutDoc { files, not_backed_up: app.library.backlog.document(None) }))
-            }
+        let backlog = &app.library.backlog;
+        let is_named = |path: &Path| self.paths.iter().any(|named| path.starts_with(named));
+        let files = backlog.leave_out(|path| self.paths.is_empty() || is_named(path)).await?;
+        // Accepting damage lets a card be formatted, so "all of them" does not include it.
+        let accepted = backlog.accept_suspects(is_named).await?;
+        if files + accepted == 0 && !self.paths.is_empty() {
+            return Err(WatchError::NothingToLeaveOut { paths: self.paths.join(", ") }.into());
         }
+        Ok(Outcome::done(LeftOutDoc { files, accepted, not_backed_up: backlog.document(None) }))
     }
 }
 

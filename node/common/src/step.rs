@@ -120,6 +120,7 @@ steps! {
     AcceptFewerCopies { path, shoot } => format!("working free --fewer-copies --folder {path} {}", last_word(shoot)),
     WatchFolder { shoot } => format!("watch add FOLDER {}", option("--shoot", shoot)),
     WatchJobs { folder } => format!("watch add --shoot-per-folder {}", last_word(folder)),
+    AcceptDamaged { path } => format!("watch leave-out {path}"),
     AcceptInFolder { path } => format!("watch accept {path}"),
     RefillFolder { path } => format!("working restore --folder {path}"),
     RefillFile { path, file } => format!("working restore --folder {path} {}", option("--only", file)),

@@ -176,7 +176,13 @@ impl Part<'_> {
             (_, Some(rule)) if record.is_none() => Found::LeftOut(rule),
             (Found::Evicted(stat, why), _) => {
                 let is_stored = |file: &FileItem| {
-                    stat.is_none_or(|stat| stat.resembles(file)) && !self.scope.lost.contains(&file.hash)
+                    // Some placeholders keep only the date.
+                    let with_length =
+                        |stat: Stat| if stat.bytes == 0 { Stat { bytes: file.bytes, ..stat } } else { stat };
+                    let has_content = file.bytes > 0;
+                    has_content
+                        && stat.is_none_or(|stat| with_length(stat).resembles(file))
+                        && !self.scope.lost.contains(&file.hash)
                 };
                 if record.and_then(on_disk).is_some_and(is_stored) {
                     Found::Evicted(stat, why)

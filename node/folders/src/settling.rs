@@ -26,6 +26,8 @@ pub struct Reading {
     pub file: FileItem,
     /// It is of no known format, or lacks the end of its format.
     pub is_flawed: bool,
+    /// The file is a photo or film that is empty or zeroed.
+    pub is_blank: bool,
     /// The library had this content before.
     pub is_known: bool,
     pub is_stored: bool,
@@ -41,6 +43,8 @@ pub struct Pending {
     pub reading: Option<Box<Reading>>,
     /// It could not be read or stored, and is not due until this is taken back.
     pub has_failed: bool,
+    /// This or an earlier reading since the last record was blank.
+    pub was_blank: bool,
 }
 
 /// The changed paths of the last scan.
@@ -57,6 +61,7 @@ impl Settling {
                 Some(same) if same.mark == mark => same,
                 other => Pending {
                     mark,
+                    was_blank: other.as_ref().is_some_and(|other| other.was_blank),
                     first_seen_ms: other.map_or(now_ms, |other| other.first_seen_ms),
                     last_changed_ms: now_ms,
                     is_settled: false,
@@ -101,6 +106,7 @@ impl Settling {
     pub fn note(&mut self, path: &[u8], reading: Option<Reading>) {
         if let Some(pending) = self.0.get_mut(path) {
             pending.has_failed = reading.is_none();
+            pending.was_blank |= reading.as_ref().is_some_and(|reading| reading.is_blank);
             pending.reading = reading.map(Box::new);
         }
     }

@@ -88,6 +88,10 @@ pub fn gaps_of(failed: &[FailedFileDoc], shoot: &str) -> Gaps {
     failed.iter().map(|file| (file.path.clone(), file_gap(&file.error, Some(shoot)))).collect()
 }
 
+fn is_suspect(inlet: &Inlet) -> bool {
+    matches!(inlet, Inlet::Suspect(_))
+}
+
 impl Backlog {
     pub async fn open(store: Option<Arc<Store>>) -> Result<Arc<Self>, StoreError> {
         blocking(move || {
@@ -137,7 +141,8 @@ impl Backlog {
     /// All of it, or what belongs to one shoot.
     pub fn document(&self, shoot: Option<&str>) -> BacklogDoc {
         let (state, shoot) = (self.state.lock(), shoot.map(normal_name));
-        let gaps = state.inlets.values().flatten().filter(|(_, gap)| shoot.is_none() || gap.shoot == shoot);
+        let missing = state.inlets.iter().filter(|(inlet, _)| !is_suspect(inlet)).flat_map(|(_, gaps)| gaps);
+        let gaps = missing.filter(|(_, gap)| shoot.is_none() || gap.shoot == shoot);
         let (left_out, mut open): (Vec<_>, Vec<_>) = gaps.partition(|(_, gap)| gap.is_left_out);
         open.sort_by_key(|(_, gap)| gap.is_under_way);
         let named = |&(path, gap): &(&String, &Gap)| GapDoc {
@@ -151,6 +156,16 @@ impl Backlog {
             named: open.iter().take(MAX_NAMED).map(named).collect(),
             left_out: left_out.iter().map(|(_, gap)| gap.files).sum(),
         }
+    }
+
+    /// The sorted paths of the stored files that looked damaged, and that the owner has not accepted.
+    pub fn suspects(&self) -> Vec<String> {
+        let state = self.state.lock();
+        let gaps = state.inlets.iter().filter(|(inlet, _)| is_suspect(inlet)).flat_map(|(_, gaps)| gaps);
+        let mut paths: Vec<_> =
+            gaps.filter(|(_, gap)| !gap.is_left_out).map(|(path, _)| path.clone()).collect();
+        paths.sort();
+        paths
     }
 
     /// Replaces the gaps of these inlets. They count at once, also where a full disk keeps them from being written.
@@ -182,12 +197,24 @@ impl Backlog {
 
     /// Stops counting the gaps whose paths are `chosen`, durably. Gives the number of their files.
     pub async fn leave_out(self: &Arc<Self>, chosen: impl Fn(&Path) -> bool) -> Result<u64, StoreError> {
+        self.dismiss(|inlet, path| !is_suspect(inlet) && chosen(path)).await
+    }
+
+    /// Accepts the suspect files whose paths are `chosen` as they were read, durably. Returns their number.
+    pub async fn accept_suspects(
+        self: &Arc<Self>,
+        chosen: impl Fn(&Path) -> bool,
+    ) -> Result<u64, StoreError> {
+        self.dismiss(|inlet, path| is_suspect(inlet) && chosen(path)).await
+    }
+
+    async fn dismiss(self: &Arc<Self>, chosen: impl Fn(&Inlet, &Path) -> bool) -> Result<u64, StoreError> {
         let mut files = 0;
         {
             let mut state = self.state.lock();
             for (inlet, mut gaps) in state.inlets.clone() {
                 let counted = gaps.iter_mut().filter(|(_, gap)| !gap.is_left_out);
-                for (_, gap) in counted.filter(|(path, _)| chosen(Path::new(path))) {
+                for (_, gap) in counted.filter(|(path, _)| chosen(&inlet, Path::new(path))) {
                     gap.is_left_out = true;
                     files += gap.files;
                 }

@@ -48,6 +48,10 @@ pub struct Examined {
     pub marks: Option<Marks>,
     /// The file is shorter than its own structure says.
     pub is_cut_short: bool,
+    /// The file is a JPEG that lacks its end marker, and at most its last 16 by 16 pixels.
+    pub is_whole_without_end: bool,
+    /// Offset and length of the image data of a RAW, HEIF or film.
+    pub payload: Option<(u64, u64)>,
 }
 
 /// Rating, colour label and keywords, from XMP.

@@ -111,12 +111,19 @@ struct Facts {
     keywords: Vec<String>,
     #[prost(bool)]
     is_cut_short: bool,
+    #[prost(bool)]
+    is_whole_without_end: bool,
+    #[prost(uint64)]
+    payload_offset: u64,
+    #[prost(uint64)]
+    payload_length: u64,
 }
 
 pub fn encode_facts(facts: Examined) -> Vec<u8> {
     let (width, height) = facts.pixels.unwrap_or_default();
     let (latitude, longitude) = facts.position.unwrap_or_default();
     let (embedded_offset, embedded_length) = facts.embedded.unwrap_or_default();
+    let (payload_offset, payload_length) = facts.payload.unwrap_or_default();
     let stars = facts.marks.as_ref().map(|marks| marks.stars.into());
     let Marks { label, keywords, .. } = facts.marks.unwrap_or_default();
     let facts = Facts {
@@ -138,6 +145,9 @@ pub fn encode_facts(facts: Examined) -> Vec<u8> {
         label: label.unwrap_or_default(),
         keywords,
         is_cut_short: facts.is_cut_short,
+        is_whole_without_end: facts.is_whole_without_end,
+        payload_offset,
+        payload_length,
     };
     facts.encode_to_vec()
 }
@@ -154,6 +164,7 @@ pub fn decode_facts(frame: &[u8], file_bytes: u64) -> Option<Examined> {
     let is_place = position != (0.0, 0.0) && position.0.abs() <= 90.0 && position.1.abs() <= 180.0;
     let embedded_max = file_bytes.saturating_sub(facts.embedded_offset).min(PREVIEW_BYTES_MAX);
     let is_inside = (1..=embedded_max).contains(&facts.embedded_length);
+    let has_payload = (1..=file_bytes.saturating_sub(facts.payload_offset)).contains(&facts.payload_length);
     Some(Examined {
         taken: local_ms.map(|local_ms| Taken { local_ms, offset_minutes, is_utc: facts.is_utc }),
         camera: tidy(&facts.camera),
@@ -166,6 +177,8 @@ pub fn decode_facts(frame: &[u8], file_bytes: u64) -> Option<Examined> {
         embedded: is_inside.then_some((facts.embedded_offset, facts.embedded_length)),
         thumbnail: None,
         is_cut_short: facts.is_cut_short,
+        is_whole_without_end: facts.is_whole_without_end,
+        payload: has_payload.then_some((facts.payload_offset, facts.payload_length)),
         marks: facts.stars.map(|stars| Marks {
             stars: stars.min(5) as u8,
             label: tidy(&facts.label),

@@ -64,7 +64,8 @@ pub enum WatchVerb {
         #[arg(long, conflicts_with = "shoot")]
         off: bool,
     },
-    /// Stop counting files that `status` names as not backed up: in folders, imports and uploads
+    /// Stop counting files that `status` names as not backed up: in folders, imports and uploads. With a card's path, accept its
+    /// damaged files
     LeaveOut {
         /// Files, or folders that they lie in [default: all of them]
         #[arg(value_name = "PATH", value_hint = ValueHint::AnyPath)]
@@ -155,7 +156,15 @@ fn excluded(document: &ExcludedDoc) -> String {
 fn left_out(document: &LeftOutDoc) -> String {
     let files = counted(document.files, "file is", "files are");
     let rest = not_backed_up(&document.not_backed_up);
-    format!("{files} left out: not backed up, and no longer a reason to warn you.\n{rest}")
+    let mut text = String::new();
+    if document.accepted > 0 {
+        let accepted = counted(document.accepted, "damaged file", "damaged files");
+        text += &format!("Accepted {accepted}. Import the card again to see whether it is safe to format.\n");
+    }
+    if document.files > 0 || document.accepted == 0 {
+        text += &format!("{files} left out: not backed up, and no longer a reason to warn you.\n");
+    }
+    text + &rest
 }
 
 pub(super) fn page(document: &WatchDoc) -> String {

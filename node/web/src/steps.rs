@@ -92,6 +92,9 @@ pub fn words_of(step: &Step) -> String {
     words.or_else(|| page_of(step).map(|(label, _)| format!("“{label}”"))).unwrap_or_else(|| {
         String::from(match step {
             Run => "Safelight",
+            AcceptDamaged { .. } => {
+                "“Accept the damaged files” on the card’s page, or the command under Details"
+            }
             HandOver { .. } => "“Hand over”",
             Takeover => "“This replaces …” under Places",
             Open => "opening Safelight from the menu",

@@ -46,6 +46,10 @@ pub struct Details {
     /// Its shoot showed this very version already, as when the pieces of that were out of reach.
     pub is_double: bool,
     pub flaws: Flaws,
+    /// A photo or film that is empty, cut short or zeroed. Unlike the flaws, sound files do not have this.
+    pub is_damaged: bool,
+    /// The file was imported from a card, or from a folder that was named like one.
+    pub is_from_card: bool,
     /// Stands for the card or folder that it came from. Nothing where a version before 0.3.0 wrote the entry.
     pub source: Option<u64>,
     /// Nothing where such a version or a vault wrote it.
@@ -177,7 +181,7 @@ impl Position {
 
 impl Details {
     /// Bytes that they take in a catalog at most, beside their texts.
-    const NUMBERS_BYTES: usize = 288;
+    const NUMBERS_BYTES: usize = 294;
     /// Bytes that any take in a catalog at most, beside their identity.
     pub const MOST_BYTES: usize = Self::NUMBERS_BYTES + 6 * DETAIL_BYTES + Marks::MOST_BYTES;
 
@@ -219,6 +223,8 @@ impl Details {
             is_edit: self.is_edit,
             line: self.line,
             is_double: self.is_double,
+            is_damaged: self.is_damaged,
+            is_from_card: self.is_from_card,
             zeroed_bytes: self.flaws.zeroed_bytes,
             is_malformed: self.flaws.is_malformed,
             lacks_end: self.flaws.lacks_end,
@@ -265,6 +271,8 @@ impl Details {
             is_edit: told.is_edit,
             line: told.line,
             is_double: told.is_double,
+            is_damaged: told.is_damaged,
+            is_from_card: told.is_from_card,
             flaws: Flaws {
                 zeroed_bytes: told.zeroed_bytes,
                 is_malformed: told.is_malformed,
@@ -326,6 +334,8 @@ mod tests {
             is_edit: true,
             line: Some(u64::MAX),
             is_double: true,
+            is_damaged: true,
+            is_from_card: true,
             flaws: Flaws { zeroed_bytes: u64::MAX, is_malformed: true, lacks_end: true, is_cut_short: true },
             source: Some(u64::MAX),
             identity: Some(Identity {

@@ -228,7 +228,7 @@ fn rot_is_still_rot_after_its_job_is_renamed() {
 }
 
 #[test]
-fn originals_that_were_emptied_or_removed_are_no_copy() {
+fn originals_that_were_cut_short_or_removed_are_no_copy() {
     let cluster = laptop();
     let [work, card] = ["work", "card"].map(|name| cluster.place(name));
     one(&card, "DCIM/A.CR3", 1, 300_000);
@@ -236,7 +236,7 @@ fn originals_that_were_emptied_or_removed_are_no_copy() {
     let ingest = words!["ingest", card, "--shoot", "Hotel", "--wait", "safe"];
     assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
     let photo = work.join(tree(&work).into_keys().next().expect("its copy"));
-    fs::write(&photo, "").expect("emptied");
+    fs::write(&photo, "cut").expect("cut short");
     until_advised(&cluster, "bring back the save before");
     cluster.ask("studio", &words!["verify"]).exit(3);
     fs::remove_file(&photo).expect("removed");

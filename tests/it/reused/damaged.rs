@@ -22,7 +22,8 @@ const SAVES: [(&str, Damage); 10] = [
         file[7] = 1;
         file.extend([1; 4096]);
     }),
-    ("blank.psd", |file| file.fill(0)),
+    // A picture that starts with zeros would not be stored at all.
+    ("blank.psd", |file| file[4..].fill(0)),
 ];
 
 /// A file as its editor saves it.

@@ -24,7 +24,8 @@ fn export(look: &str) -> Vec<u8> {
 fn a_card_is_edited_exported_twice_thinned_and_freed_and_every_picture_is_back_after_a_fire() {
     let (mut cluster, work) = studio_and_friend();
     work_in(&cluster, "studio", &work);
-    cluster.ingest("studio", &photos::card(&cluster), "Smith");
+    let card = photos::card_without_empty_photos(&cluster);
+    cluster.ingest("studio", &card, "Smith");
     let job = work.join("Smith");
     let is_nikon = |path: &PathBuf| path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("nef"));
     let raws: Vec<PathBuf> = tree(&job).into_keys().filter(is_nikon).collect();
@@ -69,7 +70,7 @@ fn a_card_is_edited_exported_twice_thinned_and_freed_and_every_picture_is_back_a
     assert_same(&finished, &back.join("work/Smith"));
     assert_same(&tree(&cluster.place("other")), &back.join("Jones"));
     let came = contents(&back);
-    for (path, (_, hash)) in tree(&photos::card(&cluster)) {
+    for (path, (_, hash)) in tree(&card) {
         let was_edited = raws.iter().any(|raw| path.ends_with(raw.with_extension("xmp")));
         assert!(was_edited || came.contains(&hash), "{path:?}");
     }

@@ -45,7 +45,7 @@ fn one_photo_that_was_cut_short_is_named_where_the_old_folder_survived() {
 fn cut_photo_is_named(folder_survives: bool) {
     let (mut cluster, work) = studio_and_friend();
     take_card(&cluster, &work);
-    write(&work, "Smith/IMG_2.NEF", b"");
+    write(&work, "Smith/IMG_2.NEF", b"cut");
     recorded(&cluster, &work);
     if folder_survives {
         fire(&mut cluster, &[]);
@@ -67,10 +67,10 @@ fn one_photo_that_was_cut_short_is_put_right_in_its_folder_and_in_its_shoot() {
     let (cluster, work) = studio();
     let photo = work.join("Smith/IMG_2.NEF");
     let good = fs::read(&photo).expect("read");
-    fs::write(&photo, "").expect("cut");
+    fs::write(&photo, "cut").expect("cut");
     recorded(&cluster, &work);
     cluster.ask("studio", &words!["working", "restore", "--only", "Smith"]).done();
-    assert!(fs::read(&photo).expect("read").is_empty(), "only a file that is named loses its last save");
+    assert_eq!(fs::read(&photo).expect("read"), b"cut", "only a file that is named loses its last save");
     cluster.ask("studio", &words!["working", "restore", "--only", photo]).done();
     let back = cluster.restore_all("studio", "back", &["--latest"]);
     let name = tree(&back).into_keys().find(|path| path.ends_with("IMG_2.NEF")).expect("its plain name");

@@ -12,6 +12,7 @@ use safelight_library::backlog::{Gaps, file_gap, gaps_of};
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::gaps::close_earlier;
 use safelight_library::ingest::options::Options;
+use safelight_library::ingest::suspects::EMPTY;
 use safelight_library::ingest::{Ingest, Wait, ingest_except};
 use safelight_library::restore::document::FailedFileDoc;
 use safelight_library::tally::{Fate, FileTally};
@@ -162,7 +163,10 @@ impl ArchiveImport {
         };
         let Outcome { exit, document } =
             ingest_except(library, request, folder.except.clone(), reporter).await?;
-        library.backlog.report(vec![(inlet(surveyed), gaps_of(&document.files_failed, &folder.shoot))]).await;
+        // An empty photo may be a cloud's placeholder, so its content is not backed up.
+        let empty = document.files_damaged.iter().filter(|file| file.error.code() == EMPTY);
+        let missing: Vec<_> = document.files_failed.iter().chain(empty).cloned().collect();
+        library.backlog.report(vec![(inlet(surveyed), gaps_of(&missing, &folder.shoot))]).await;
         let is_not_safe = exit != Exit::Done && document.files_failed.is_empty();
         taken.not_safe.extend(is_not_safe.then(|| folder.shoot.clone()));
         taken.tally.add(&document.tally);

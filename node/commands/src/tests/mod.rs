@@ -370,6 +370,7 @@ fn ingest() {
         files_new: 1,
         files_known: 2,
         files_failed: vec![FailedFileDoc { path: "p".into(), error: "e".into() }],
+        files_damaged: vec![],
         bytes: 3,
         rolls: vec![RollDoc { id: "77".into(), k: 2, n: 4 }],
         stored: true,
@@ -388,7 +389,7 @@ fn ingest() {
             "rolls": [{"id": "77", "k": 2, "n": 4}], "stored": true, "verdict": "safe", "safe_to_format": false,
             "sources": [{"path": "/c", "files": 3, "problem": null, "copied": true, "safe_to_format": false, "only_here": null}],
             "tally": {"found": 0, "stored": 0, "known": 0, "left_out": 0, "failed": 0, "waiting": 0, "rules": {}},
-            "left_out": [], "working_copy": null,
+            "left_out": [], "working_copy": null, "files_damaged": [],
         }),
     );
 }

@@ -8,8 +8,9 @@ use safelight_proto::catalog::{Catalog, Counts, Identity};
 use super::Clock;
 use super::endings::{Rank, is_among, is_film, is_litter, is_raw, is_recording, split, with_mark};
 use super::evidence::{Evidence, NoEvidence};
-use super::shelf::{Arrival, File, Shelf, Traits, UNRECORDED};
+use super::shelf::{Arrival, File, Shelf, UNRECORDED};
 use super::structure::InStructure;
+use super::traits::Traits;
 
 /// Files of one source that share a stem, the most original first. Each has its number among all arrivals.
 type Group<'r, 'a> = Vec<(usize, &'r Arrival<'a>)>;
@@ -365,14 +366,13 @@ fn is_version(file: &File, arrival: &Arrival<'_>, belongs: bool, evidence: &dyn 
         None => !old.card.is_empty() && old.card == new.card,
     };
     let is_same_path = arrival.is_explicit || file.versions.iter().any(|version| is_from(&version.traits));
-    let completes = || {
-        let has_grown = || {
-            old.bytes < new.bytes && evidence.continues(new.source, arrival.path, (old.bytes, latest.hash))
-        };
-        is_same_path && ((old.taken.is_none() && new.taken.is_some()) || has_grown())
-    };
+    let has_grown =
+        || old.bytes < new.bytes && evidence.continues(new.source, arrival.path, (old.bytes, latest.hash));
+    let completes = || is_same_path && ((old.taken.is_none() && new.taken.is_some()) || has_grown());
     match old.is_same_capture(new) {
         Some(false) => false,
+        _ if file.is_repaired_by(arrival) => true,
+        _ if file.is_protected_from(arrival) => is_frame(&file.name) && !new.is_damaged && has_grown(),
         // The other slot of a camera may have a damaged copy.
         Some(true) => is_same_path || !is_raw(ending),
         None if is_raw(ending) => completes(),

@@ -15,6 +15,7 @@
 //! 4. Moving files between shoots loses no version.
 //! 5. Two edits of one version are both kept.
 //! 6. "Version" is only a label. Nothing is overwritten, left out or thinned without a [`proof`].
+//! 7. A card cannot edit: another reading of a file never replaces a sound one (`readings`).
 
 pub mod arrivals;
 pub mod clutter;
@@ -25,12 +26,14 @@ mod guessed;
 mod moving;
 mod naming;
 pub mod proof;
+mod readings;
 mod released;
 mod shelf;
 pub mod structure;
 #[cfg(test)]
 mod tests;
 pub mod thinning;
+mod traits;
 mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,6 +41,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub use endings::{Rank, database_of, is_among, is_film, is_litter, is_photo, is_raw, split, with_mark};
 pub use evidence::{Evidence, NoEvidence};
 pub use naming::NamedFile;
+pub use readings::Mismatch;
 use safelight_proto::catalog::{Catalog, Entry};
 use safelight_proto::id::{RollId, ShootId};
 use safelight_proto::record::Hlc;

@@ -149,7 +149,7 @@ impl File {
                     arrival.path,
                     (before.traits.bytes, before.hash),
                 );
-            is_stump.then_some(before.hash)
+            (is_stump || self.is_repaired_by(arrival)).then_some(before.hash)
         };
         match evidence.saved_over(arrival.path, arrival.hash).or_else(stump) {
             Some(before) => Some(self.version(&before).map_or(line_from(before), Version::line)),

@@ -7,26 +7,11 @@ use safelight_proto::id::{FileId, Hash};
 
 use super::endings::{Rank, split, with_mark};
 use super::released::guess;
+use super::traits::Traits;
 use super::{Clock, FileList, Place, ingests};
 
 /// The writer of versions that nobody recorded.
 pub(super) const UNRECORDED: u64 = 0;
-
-/// What tells whether two entries are versions of one file.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Traits {
-    pub bytes: u64,
-    pub head: [u8; 16],
-    pub taken: Option<Taken>,
-    pub camera: String,
-    pub source: Option<u64>,
-    /// The name of its source, which is all that earlier releases recorded.
-    pub card: String,
-    pub modified_ns: Option<i64>,
-    pub is_edit: bool,
-    pub line: Option<u64>,
-    pub clock_ms: i64,
-}
 
 /// An entry or a repeat on its way onto the shelf.
 #[derive(Debug, Clone)]
@@ -104,17 +89,6 @@ pub struct Shelf {
     pub(super) highest_number: u32,
 }
 
-impl Traits {
-    /// Nothing where one of them tells no date.
-    pub fn is_same_capture(&self, other: &Self) -> Option<bool> {
-        let (own, theirs) = self.taken.zip(other.taken)?;
-        let is_other_camera =
-            !self.camera.is_empty() && !other.camera.is_empty() && self.camera != other.camera;
-        // Editors may drop parts of a second.
-        Some(own.clock_ms.div_euclid(1000) == theirs.clock_ms.div_euclid(1000) && !is_other_camera)
-    }
-}
-
 impl<'a> Arrival<'a> {
     pub fn of_entry(entry: &'a Entry, place: Place, ingested_ms: u64, clock: Clock<'_>) -> Self {
         let details = &entry.details;
@@ -127,6 +101,8 @@ impl<'a> Arrival<'a> {
             card: details.card.clone(),
             modified_ns: entry.modified_ns,
             is_edit: details.is_edit,
+            is_from_card: details.is_from_card,
+            is_damaged: details.is_damaged,
             line: details.line,
             clock_ms: clock(entry),
         };

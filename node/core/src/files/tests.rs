@@ -197,6 +197,62 @@ fn a_stump_gives_way_and_another_raw_does_not() {
     assert_eq!(shoot.names(), ["1 (2).NEF=another one#2", "1 (earlier 1).NEF=wh#1", "1.NEF=whole#1"]);
 }
 
+/// A file as a card gives it, with a fixed date.
+fn reading(path: &str, content: &str, source: u64) -> Entry {
+    let mut entry = entry(path, content, Some(source));
+    entry.modified_ns = Some(5);
+    entry.head = Entry::head_of(content.as_bytes());
+    entry.details.is_from_card = true;
+    entry.details.is_damaged = content.is_empty() || content.starts_with("zeros");
+    entry
+}
+
+#[test]
+fn another_reading_of_a_card_replaces_nothing() {
+    for writer in [Some(STUDIO), None] {
+        for (ending, source) in [("NEF", 1), ("NEF", 2), ("JPG", 1), ("JPG", 2), ("xmp", 1)] {
+            for flawed in ["wrong@1", "zeros@1", ""] {
+                let mut shoot = Shoot::default();
+                let path = format!("1.{ending}");
+                shoot.add(vec![reading(&path, "sound@1", 1)], writer, &NoEvidence);
+                shoot.add(vec![reading(&path, flawed, source)], writer, &NoEvidence);
+                assert_eq!(
+                    shoot.names(),
+                    [format!("1 (2).{ending}={flawed}#2"), format!("{path}=sound@1#1")]
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_sound_reading_replaces_a_damaged_one_and_a_save_is_still_a_version() {
+    let mut shoot = Shoot::default();
+    shoot.add(vec![reading("1.NEF", "zeros", 1)], Some(STUDIO), &NoEvidence);
+    shoot.add(vec![reading("1.NEF", "sound@1", 2)], Some(STUDIO), &NoEvidence);
+    assert_eq!(shoot.names(), ["1 (earlier 1).NEF=zeros#1", "1.NEF=sound@1#1"]);
+    let saved = Entry { modified_ns: Some(6), ..reading("1.NEF", "rated@1", 2) };
+    shoot.add(vec![saved], Some(STUDIO), &NoEvidence);
+    assert!(shoot.names().contains(&"1.NEF=rated@1#1".to_owned()));
+}
+
+#[test]
+fn a_mismatch_is_found_each_time_and_only_for_the_later_reading() {
+    let mut shoot = Shoot::default();
+    let [sound, wrong] = ["sound@1", "wrong@1"].map(|content| reading("1.NEF", content, 1));
+    for entry in [&sound, &wrong] {
+        shoot.add(vec![entry.clone()], Some(STUDIO), &NoEvidence);
+        assert_eq!(shoot.shelf().mismatch(&sound), None);
+        assert_eq!(shoot.shelf().mismatch(&wrong), Some(Mismatch::OtherReading));
+    }
+    assert_eq!(shoot.shelf().mismatch(&reading("1.NEF", "other@1", 2)), Some(Mismatch::OtherCopy));
+    assert_eq!(
+        shoot.shelf().mismatch(&reading("1.NEF", "tiny@1", 2)),
+        None,
+        "a smaller picture in the other slot"
+    );
+}
+
 #[test]
 fn a_merge_puts_no_old_edit_over_a_new_one_in_either_direction() {
     let (mut untouched, mut edited) = (Shoot::default(), Shoot::default());

@@ -10,7 +10,8 @@ use safelight_proto::id::Hash;
 use super::decide::is_frame;
 use super::endings::{Rank, is_catalog, is_document};
 use super::proof::{Link, Proof};
-use super::shelf::{File, Shelf, Traits, Version};
+use super::shelf::{File, Shelf, Version};
+use super::traits::Traits;
 use super::{FileList, Place, is_film, is_raw, split};
 
 /// For how long each step of thinning applies, in milliseconds. Beyond all three, the end of every month is kept for good.

@@ -156,14 +156,34 @@ impl<'a> Next<'a> {
             self.result.held.insert(path.clone());
             return false;
         }
+        if now.is_blank && !self.cx.is_trusted && !self.moves.from.contains_key(&path[..]) {
+            match self
+                .scan
+                .record(path)
+                .filter(|file| file.presence != Presence::Freed && !self.moves.left.contains(&path[..]))
+            {
+                // Its content is recorded already: from a card, or because the owner accepted it.
+                Some(file)
+                    if file.hash == now.file.hash
+                        || on_disk(file).is_some_and(|file| file.hash == now.file.hash) => {}
+                Some(_) => {
+                    self.result.held.insert(path.clone());
+                    return false;
+                }
+                // An empty photo has nothing to store, but must not keep the rest of a package waiting.
+                None if now.file.bytes == 0 && package(path).is_none() => return false,
+                None => {}
+            }
+        }
         // One damaged file is stored and many are not, so it waits until those that changed with it are read.
         if self.damage.doubted.get(&path[..]) == Some(&Suspicion::Damaged) && self.settling.has_company(path)
         {
             return false;
         }
-        let record = self
-            .scan
-            .record(path)
+        let resumed = self.resumed(path, now);
+        let record = resumed
+            .as_ref()
+            .or(self.scan.record(path))
             .filter(|file| file.presence != Presence::There || !self.moves.left.contains(&path[..]));
         let before = self
             .moves
@@ -181,6 +201,22 @@ impl<'a> Next<'a> {
             self.result.to_store.push((path.clone(), before.map(|file| file.hash)));
         }
         is_kept
+    }
+
+    /// The record from before a save that paused while its file was blank, if the save has now ended well.
+    fn resumed(&self, path: &[u8], now: &Reading) -> Option<FileItem> {
+        let has_ended_well = self.settling.0.get(path)?.was_blank
+            && !(now.is_blank || now.is_flawed || self.damage.is_alarm)
+            && !self.moves.from.contains_key(path);
+        let is_held = |file: &&FileItem| {
+            file.presence == Presence::Missing
+                && file.other.is_none()
+                && is_suspected(file, Suspicion::Damaged)
+        };
+        self.scan
+            .record(path)
+            .filter(|file| has_ended_well && is_held(file))
+            .map(|file| bare(file, Presence::There))
     }
 
     fn record(&self, path: &[u8]) -> Option<FileItem> {
@@ -239,7 +275,7 @@ impl<'a> Next<'a> {
 
     /// Records a file that was read.
     fn arrive(&mut self, path: &[u8], now: &Reading) {
-        let record = self.record(path);
+        let record = self.resumed(path, now).or_else(|| self.record(path));
         let here = record.as_ref().and_then(on_disk);
         let moved = self.moves.from.get(path).copied();
         let before = moved.map(|(_, file)| file).or(here);

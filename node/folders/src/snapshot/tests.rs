@@ -37,7 +37,13 @@ fn play(scans: &[(u64, u8)]) -> Vec<(usize, usize)> {
         for path in settling.due(&scan) {
             settling.note(
                 &path,
-                Some(Reading { file: photo(99), is_flawed: true, is_known: false, is_stored: false }),
+                Some(Reading {
+                    file: photo(99),
+                    is_flawed: true,
+                    is_blank: false,
+                    is_known: false,
+                    is_stored: false,
+                }),
             );
         }
         let author = Author { run: 1, nonce: 1 };
@@ -77,7 +83,10 @@ fn a_sorted_photo_with_its_length_date_and_head_but_other_bytes_has_rotted() {
         scan.found.insert(new.clone(), Found::File(Stat::default()));
         scan.changed.extend([old, new.clone()]);
         settling.observe(&scan, 0, 0);
-        settling.note(&new, Some(Reading { file, is_flawed: false, is_known: false, is_stored: false }));
+        settling.note(
+            &new,
+            Some(Reading { file, is_flawed: false, is_blank: false, is_known: false, is_stored: false }),
+        );
         let author = Author { run: 1, nonce: 1 };
         let next = snapshot(
             &scan,
@@ -91,4 +100,50 @@ fn a_sorted_photo_with_its_length_date_and_head_but_other_bytes_has_rotted() {
         (0, Some(Item::File(rotten(&photo(1), 0))))
     );
     assert_eq!(sorted(FileItem { modified_ns: 1, ..photo(2) }), (1, None), "an edit of its metadata");
+}
+
+/// Scans one photo that holds `file` now, and applies the snapshot to `tree`. Returns how many files are stored and held.
+fn save(
+    tree: &mut crate::tree::Tree,
+    settling: &mut Settling,
+    file: FileItem,
+    is_blank: bool,
+) -> (usize, usize) {
+    let path = Path::from("1.JPG");
+    let mut scan = Scan { recorded: tree.clone(), ..Scan::default() };
+    scan.found.insert(path.clone(), Found::File(Stat { modified_ns: file.modified_ns, ..Stat::default() }));
+    scan.changed.insert(path.clone());
+    settling.observe(&scan, 0, 0);
+    let reading = Reading { file, is_flawed: is_blank, is_blank, is_known: false, is_stored: false };
+    let none = &BTreeSet::new();
+    let author = Author { run: 1, nonce: 1 };
+    let cx = Context { author, now_ms: 0, files: 60, frames: 60, sound: none, lost: none, is_trusted: false };
+    settling.note(&path, Some(reading.clone()));
+    let to_store = snapshot(&scan, settling, &cx).to_store.len();
+    settling.note(&path, Some(Reading { is_stored: to_store > 0, ..reading }));
+    let next = snapshot(&scan, settling, &cx);
+    crate::tree::apply(tree, next.edits);
+    (to_store, next.held.len())
+}
+
+#[test]
+fn one_blank_photo_is_held_until_its_save_ends_well() {
+    for blank in [photo(2), FileItem { bytes: 0, ..photo(2) }] {
+        let mut tree = [(Path::from("1.JPG"), Item::File(photo(1)))].into();
+        let mut settling = Settling::default();
+        let states = |tree: &crate::tree::Tree| {
+            Vec::from_iter(files(tree).map(|(_, file)| (file.hash, file.presence)))
+        };
+        assert_eq!(save(&mut tree, &mut settling, blank, true), (0, 1));
+        assert_eq!(states(&tree), [(photo(1).hash, Presence::Missing)]);
+        assert_eq!(save(&mut tree, &mut settling, photo(3), false), (1, 0));
+        assert_eq!(states(&tree), [(photo(3).hash, Presence::There)]);
+    }
+}
+
+#[test]
+fn a_new_empty_photo_is_not_recorded() {
+    let mut tree = crate::tree::Tree::new();
+    assert_eq!(save(&mut tree, &mut Settling::default(), FileItem { bytes: 0, ..photo(1) }, true), (0, 0));
+    assert!(tree.is_empty());
 }

@@ -89,7 +89,7 @@ fn found(path: &Path, meta: &Metadata) -> io::Result<Found> {
         _ if meta.is_dir() => Found::Folder(folder_item(path, meta)),
         _ if !meta.is_file() => Found::LeftOut(Skip::Special.rule()),
         Some(why) if is_icloud_stub(path) => Found::Evicted(None, why),
-        Some(why) if is_placeholder(meta) => Found::Evicted(Some(stat_of(path, meta)), why),
+        Some(why) if is_placeholder(path, meta) => Found::Evicted(Some(stat_of(path, meta)), why),
         Some(why) => return Err(io::Error::other(why)),
         None => Found::File(stat_of(path, meta)),
     })

@@ -13,6 +13,7 @@ use super::document::{IngestSourceDoc, RollDoc, TakenDoc};
 use super::known::{Known, Listed, NamedContent};
 use super::stream::{Stream, Written};
 use super::survey::Source;
+use super::suspects::Suspect;
 use super::thumbnails::Thumbnails;
 use crate::restore::document::FailedFileDoc;
 use crate::tally::{Fate, FileTally};
@@ -37,6 +38,12 @@ pub struct Tally {
     pub bytes: u64,
     /// Files that were not taken in.
     pub failed: Vec<FailedFileDoc>,
+    /// Stored files whose reading looks wrong.
+    pub suspects: Vec<Suspect>,
+    /// The [`ReadingId::file`](super::suspects::ReadingId::file) of the other photos, films and sidecars.
+    pub whole: Vec<u64>,
+    /// Files with the path, date and length of an earlier one, and other content.
+    pub other_copies: u64,
     /// Rolls written.
     pub rolls: Vec<RollDoc>,
     /// A volume or the home of a Safelight node lies among the files.
@@ -74,6 +81,9 @@ impl Tally {
         self.known += other.known;
         self.bytes += other.bytes;
         self.failed.extend(other.failed);
+        self.suspects.extend(other.suspects);
+        self.whole.extend(other.whole);
+        self.other_copies += other.other_copies;
         self.rolls.extend(other.rolls);
         self.over_a_volume |= other.over_a_volume;
         self.sources.extend(other.sources);

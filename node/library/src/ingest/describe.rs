@@ -10,11 +10,18 @@ use safelight_media::{Examined, Examiner, Want};
 use safelight_platform::device::label;
 use safelight_proto::catalog::{Details, Flaws, Marks, Position, Taken};
 
+use super::damage::Structure;
 use super::options::Options;
 use super::survey::Source;
 use crate::media::examiner;
 use crate::naming::of_camera;
 use crate::spelling;
+
+pub struct Description {
+    pub details: Details,
+    pub thumbnail: Option<Vec<u8>>,
+    pub structure: Structure,
+}
 
 /// Blocks.
 pub struct Describer {
@@ -61,10 +68,19 @@ impl Describer {
         is_media
     }
 
-    /// What is known of that file, and its thumbnail.
-    pub fn finish(&mut self, source: &Source) -> (Details, Option<Vec<u8>>) {
-        let found =
-            if std::mem::take(&mut self.is_examining) { self.examiner.finish() } else { Examined::default() };
+    fn examined(&mut self) -> Examined {
+        if std::mem::take(&mut self.is_examining) { self.examiner.finish() } else { Examined::default() }
+    }
+
+    /// Ends the examination of a file that needs no new entry.
+    pub fn finish_structure(&mut self) -> Structure {
+        structure_of(&self.examined())
+    }
+
+    /// Ends the examination of a file that gets an entry.
+    pub fn finish(&mut self, source: &Source) -> Description {
+        let found = self.examined();
+        let structure = structure_of(&found);
         let mut details = Details {
             camera: found.camera.unwrap_or_default(),
             serial: found.serial.unwrap_or_default(),
@@ -78,6 +94,7 @@ impl Describer {
             photographer: self.options.photographer.clone().or(found.artist).unwrap_or_default(),
             card: self.cards.get(source.root).cloned().unwrap_or_default(),
             is_edit: self.options.are_edits,
+            is_from_card: self.options.is_card,
             source: Some(self.mark(source)),
             marks: found.marks.map(|marks| {
                 Box::new(Marks {
@@ -95,7 +112,7 @@ impl Describer {
             shift_seconds: of_camera(&self.options.clocks, &details).copied().unwrap_or(0),
         });
         self.cameras.insert((details.camera.clone(), details.serial.clone()));
-        (details, found.thumbnail)
+        Description { details, thumbnail: found.thumbnail, structure }
     }
 
     /// A sentence for each clock that was to be corrected, and that no new photo came from.
@@ -111,5 +128,13 @@ impl Describer {
                 terminal("--clock", "the correction")
             )
         })
+    }
+}
+
+fn structure_of(found: &Examined) -> Structure {
+    Structure {
+        is_cut_short: found.is_cut_short,
+        is_whole_without_end: found.is_whole_without_end,
+        payload: found.payload.map(|(offset, length)| offset..offset + length),
     }
 }

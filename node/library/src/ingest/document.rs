@@ -20,6 +20,9 @@ pub struct IngestDoc {
     pub files_known: u64,
     /// Files that were not taken in.
     pub files_failed: Vec<FailedFileDoc>,
+    /// Files that are stored as they were read, but look damaged. Those that the owner has accepted are not listed.
+    #[serde(default)]
+    pub files_damaged: Vec<FailedFileDoc>,
     /// Every file that was found.
     #[serde(default)]
     pub tally: FileTally,

@@ -2,18 +2,21 @@
 
 use safelight_common::notice::public;
 use safelight_common::{Notice, notice};
-use safelight_core::files::is_litter;
+use safelight_core::files::{Mismatch, Rank, is_litter};
 use safelight_media::Want;
 use safelight_proto::catalog::{Details, Entry, Extent};
 use safelight_proto::id::Hash;
 use safelight_proto::limit::THUMBNAIL_BYTES;
 
 use super::batch::TakenFile;
+use super::damage::{Damage, Signs};
+use super::describe::Description;
 use super::document::TakenDoc;
 use super::known::Listed;
 use super::reading::{Hashers, Head, ReadError, Reading};
 use super::rolls::StopReason;
 use super::survey::Source;
+use super::suspects::{ReadingId, Suspect, Suspicion};
 use super::versions::Recipe;
 use super::worker::Worker;
 use crate::listing::kind::Kind;
@@ -108,9 +111,11 @@ impl Worker {
     ) -> Result<(), Trouble> {
         let head = reading.first(first)?;
         if self.batch.has_like(reading.len(), head.id) || self.known.has_like(reading.len(), head.id) {
-            let hash = reading.hash_ahead(&head, || self.reporter.is_cancelled());
+            let digest = reading.hash_ahead(&head, || self.reporter.is_cancelled());
             self.check_cancelled()?;
-            if self.refer(source, reading.entry(source, head.id, hash?, Details::default()), first)? {
+            let digest = digest?;
+            let details = Details { source: Some(self.describer.mark(source)), ..Details::default() };
+            if self.refer(source, reading.entry(source, head.id, &digest, details), &digest.signs, first)? {
                 return Ok(());
             }
         }
@@ -118,7 +123,7 @@ impl Worker {
     }
 
     /// Counts a file that is known, with an entry that refers to its bytes where it needs one.
-    fn refer(&mut self, source: &Source, file: Entry, first: &[u8]) -> Result<bool, Trouble> {
+    fn refer(&mut self, source: &Source, file: Entry, signs: &Signs, first: &[u8]) -> Result<bool, Trouble> {
         let hash = file.hash;
         let known = match self.batch.find(hash, source) {
             Some(here) => Some(here),
@@ -133,6 +138,7 @@ impl Worker {
         } else {
             known.listed
         };
+        let mut structure = None;
         match listed {
             Listed::Here => self.tell_of(source, hash),
             Listed::Edited => {}
@@ -142,22 +148,30 @@ impl Worker {
             }
             Listed::Elsewhere if self.batch.may_refer(&known.extents) => {
                 self.describer.begin(&source.path, first, Want::Facts);
-                let described = self.describer.finish(source).0;
+                let Description { details: described, structure: found, .. } = self.describer.finish(source);
                 let details = Details {
                     sums: file.details.sums,
                     flaws: file.details.flaws.or_cut_short(described.flaws),
                     thumbnail: known.thumbnail,
+                    is_damaged: signs.damage(source.name_bytes(), &found).is_some(),
                     ..described
                 };
+                structure = Some(found);
                 self.copier.copy(&source.path, hash);
                 self.add(Entry { extents: known.extents, details, ..file.clone() }, source);
             }
             Listed::Elsewhere => {
                 self.commit()?;
                 // What was in the batch is in a recorded roll now.
-                return self.refer(source, file, first);
+                return self.refer(source, file, signs, first);
             }
         }
+        // A known file is examined again, since the entries of earlier releases do not record damage.
+        if structure.is_none() && Rank::of(source.name_bytes()) < Rank::Sidecar {
+            self.describer.begin(&source.path, first, Want::Facts);
+            structure = Some(self.describer.finish_structure());
+        }
+        self.inspect(source, &file, signs.damage(source.name_bytes(), &structure.unwrap_or_default()))?;
         self.batch.tally.known += 1;
         self.count(source, &file);
         Ok(true)
@@ -189,10 +203,13 @@ impl Worker {
             Some(recipe) => self.write_by(recipe, reading, &mut hasher, first)?,
             None => self.write(reading, &mut hasher, first)?,
         };
-        let (details, thumbnail) = self.describer.finish(source);
+        let Description { mut details, thumbnail, structure } = self.describer.finish(source);
         reading.let_go();
         reading.unchanged()?;
-        let file = Entry { extents, ..reading.entry(source, id, hasher.finish(), details) };
+        let digest = hasher.finish();
+        let damage = digest.signs.damage(source.name_bytes(), &structure);
+        details.is_damaged = damage.is_some();
+        let file = Entry { extents, ..reading.entry(source, id, &digest, details) };
         if recipe.and_then(|recipe| recipe.hash).is_some_and(|compared| compared != file.hash) {
             return Err(Trouble::Changed);
         }
@@ -205,6 +222,7 @@ impl Worker {
         if let (Some(jpeg), Some(stream)) = (thumbnail, &mut self.batch.stream) {
             self.batch.thumbnails.add(file.hash, jpeg, stream)?;
         }
+        self.inspect(source, &file, damage)?;
         self.count(source, &file);
         self.add(file, source);
         self.batch.tally.new += 1;
@@ -253,6 +271,34 @@ impl Worker {
             self.report(done);
         }
         Ok(extents)
+    }
+
+    /// Notes whether the reading of a photo, film or sidecar is suspect.
+    fn inspect(&mut self, source: &Source, file: &Entry, damage: Option<Damage>) -> Result<(), Trouble> {
+        if Rank::of(source.name_bytes()) == Rank::Other {
+            return Ok(());
+        }
+        let is_card = self.options.is_card;
+        let id = if is_card { ReadingId::on_card(source, file) } else { ReadingId::in_folder(source, file) };
+        let mismatch = if is_card { self.shelf()?.and_then(|shelf| shelf.mismatch(file)) } else { None };
+        let differs = (mismatch == Some(Mismatch::OtherReading)).then_some(Suspicion::Differs);
+        let tally = &mut self.batch.tally;
+        match damage.map(Suspicion::Damaged).or(differs) {
+            Some(suspicion) => {
+                let path = source.path.display().to_string();
+                let is_first_version = self.options.is_first_version(source.name_bytes());
+                let is_zeroed = damage == Some(Damage::Zeroed);
+                // A watcher reports damage to a stored file itself, and a file that it finds cut short may still be growing.
+                if is_card || self.options.is_archive || (is_first_version && is_zeroed) {
+                    tally.suspects.push(Suspect { root: source.root, path, id, suspicion });
+                }
+            }
+            None => {
+                tally.whole.push(id.file);
+                tally.other_copies += u64::from(mismatch.is_some());
+            }
+        }
+        Ok(())
     }
 
     /// Notes that the library has a file, once the batch is recorded.

@@ -2,13 +2,19 @@
 //!
 //! The structure of pictures and films is followed by the child process that describes them.
 
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+
 use safelight_proto::catalog::Flaws;
 use safelight_proto::limit::SEGMENT;
 
+use super::damage::{CodedData, Signs, starts_with_zeros};
 use crate::sqlite;
 
 /// A run of zeros that counts touches an end of a block of this length, so other bytes need no look.
 const BLOCK_BYTES: usize = Flaws::ZERO_RUN_BYTES as usize;
+/// The positions of so many of the longest runs of zeros are kept.
+const MAX_RUNS: usize = 256;
 /// An end marker is looked for in so many of the last bytes, since some programs pad their files.
 const TAIL_BYTES: usize = 4096;
 /// Signature and end marker of JPEG, PNG, PDF and ZIP.
@@ -53,38 +59,63 @@ pub struct FlawFinder {
     zeroed_bytes: u64,
     /// Length of the run of zeros that the bytes so far end with.
     zero_run: u64,
+    /// Length and offset of the longest runs.
+    longest_runs: BinaryHeap<Reverse<(u64, u64)>>,
     tail: Vec<u8>,
+    signs: Signs,
 }
 
 impl FlawFinder {
     /// For a file with this `first` MiB. That goes to [`Self::update`], too.
     pub fn new(first: &[u8]) -> Self {
-        Self { shape: shape_of(first), bytes: 0, zeroed_bytes: 0, zero_run: 0, tail: Vec::new() }
+        let signs = Signs {
+            is_known_format: safelight_media::is_media(first),
+            starts_with_zeros: starts_with_zeros(first),
+            coded: CodedData::of(first),
+            ..Signs::default()
+        };
+        Self {
+            shape: shape_of(first),
+            bytes: 0,
+            zeroed_bytes: 0,
+            zero_run: 0,
+            longest_runs: BinaryHeap::new(),
+            tail: Vec::new(),
+            signs,
+        }
     }
 
     pub fn update(&mut self, bytes: &[u8]) {
-        self.bytes += bytes.len() as u64;
+        if let Some(coded) = &mut self.signs.coded {
+            coded.search(&self.tail, self.bytes, bytes);
+        }
         for block in bytes.chunks(BLOCK_BYTES) {
             if block == &[0; BLOCK_BYTES][..block.len()] {
                 self.zero_run += block.len() as u64;
             } else {
-                self.zero_run += block.iter().position(|byte| *byte != 0).unwrap_or(0) as u64;
-                self.end_zero_run();
+                let leading = block.iter().position(|byte| *byte != 0).unwrap_or(0) as u64;
+                self.zero_run += leading;
+                self.end_zero_run(self.bytes + leading);
                 self.zero_run = block.iter().rev().position(|byte| *byte != 0).unwrap_or(0) as u64;
             }
+            self.bytes += block.len() as u64;
         }
         self.tail.extend_from_slice(&bytes[bytes.len().saturating_sub(TAIL_BYTES)..]);
         self.tail.drain(..self.tail.len().saturating_sub(TAIL_BYTES));
     }
 
-    fn end_zero_run(&mut self) {
+    fn end_zero_run(&mut self, end: u64) {
         if self.zero_run >= Flaws::ZERO_RUN_BYTES {
             self.zeroed_bytes += self.zero_run;
+            self.longest_runs.push(Reverse((self.zero_run, end - self.zero_run)));
+            if self.longest_runs.len() > MAX_RUNS {
+                self.longest_runs.pop();
+            }
         }
     }
 
-    pub fn finish(mut self) -> Flaws {
-        self.end_zero_run();
+    pub fn finish(mut self) -> (Flaws, Signs) {
+        self.end_zero_run(self.bytes);
         let mut flaws = Flaws { zeroed_bytes: self.zeroed_bytes, ..Flaws::default() };
         match self.shape {
             Shape::EndMarker(marker) => flaws.lacks_end = !contains(&self.tail, marker),
@@ -94,7 +125,9 @@ impl FlawFinder {
             Shape::AnyEnd => {}
             Shape::Malformed => flaws.is_malformed = true,
         }
-        flaws
+        let zero_runs =
+            self.longest_runs.into_iter().map(|Reverse((length, start))| start..start + length).collect();
+        (flaws, Signs { bytes: self.bytes, zero_runs, ..self.signs })
     }
 }
 
@@ -141,7 +174,7 @@ mod tests {
     fn flaws(file: &[u8], read_bytes: usize) -> Flaws {
         let mut finder = FlawFinder::new(file);
         file.chunks(read_bytes).for_each(|bytes| finder.update(bytes));
-        finder.finish()
+        finder.finish().0
     }
 
     #[test]

@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use safelight_common::{Content, Failure};
+use safelight_core::files::Rank;
 use safelight_engine::Engine;
 use safelight_platform::fs::times::Times;
 use safelight_proto::catalog::{Catalog, Entry};
@@ -101,6 +102,10 @@ impl Listed {
 
     /// The same, if there is nothing to take in: the library can read it, or it is in the trash. Blocks.
     pub fn passes_over(&self, source: &Source) -> Option<ListedFile> {
+        // An empty photo is reported by every import.
+        if source.len == 0 && Rank::of(source.name_bytes()) < Rank::Sidecar {
+            return None;
+        }
         let times = Times::at(&source.path, &source.path.metadata().ok()?);
         let file = self
             .like_or_deleted(source, times.modified_ns)

@@ -29,6 +29,7 @@ mod ahead;
 mod batch;
 mod beside;
 pub mod card;
+pub(crate) mod damage;
 mod describe;
 pub mod document;
 pub mod error;
@@ -50,6 +51,7 @@ mod room;
 pub(crate) mod shuffle;
 pub(crate) mod stream;
 pub mod survey;
+pub mod suspects;
 #[cfg(test)]
 mod tests;
 mod thumbnails;
@@ -92,6 +94,7 @@ use crate::context::Library;
 use crate::lookup::twins::twins;
 use crate::moments;
 use crate::naming::Rules;
+use crate::restore::document::FailedFileDoc;
 use crate::shoots::{ids_named, strictest};
 
 /// Takes files in.
@@ -225,10 +228,11 @@ pub(crate) async fn ingest_files(
 
 async fn ingest_with(
     library: &Arc<Library>,
-    request: Ingest,
+    mut request: Ingest,
     reporter: &Reporter,
     settings: Settings,
 ) -> Result<Outcome<IngestDoc>, Failure> {
+    request.options.is_card = !request.by_listing;
     let _busy = library.engine.scrubs.busy();
     if let Err(refusal) = library.engine.home.take_photos() {
         gaps::refuse(library, &request, settings).await;
@@ -258,7 +262,13 @@ async fn ingest_with(
     passed_over.into_values().for_each(|(roll, place)| files.add(roll, [place]));
     let stored = taken.new + taken.known > 0;
     let ids = ids_of(&library.engine, &shoot).await?;
-    if !request.by_listing && stored && taken.failed.is_empty() && !taken.over_a_volume {
+    taken.suspects.retain(|suspect| !suspect.id.is_accepted(&library.backlog));
+    if !request.by_listing
+        && stored
+        && taken.failed.is_empty()
+        && !taken.over_a_volume
+        && taken.suspects.is_empty()
+    {
         expect_card(library, &ids, &files, taken.new + taken.known, reporter).await;
     }
     let working_copy = match copy {
@@ -297,7 +307,11 @@ fn outcome(
 ) -> Outcome<IngestDoc> {
     let whole = taken.failed.is_empty();
     let found = taken.new + taken.known > 0;
-    for source in &mut taken.sources {
+    for (root, source) in taken.sources.iter_mut().enumerate() {
+        let damaged = taken.suspects.iter().filter(|suspect| suspect.root == root).count() as u64;
+        if damaged > 0 {
+            source.problem.get_or_insert_with(|| suspects::advice(damaged, &source.path));
+        }
         source.safe_to_format = source.problem.is_none() && may_format;
     }
     let is_copied = working_copy.as_ref().is_none_or(|copy| copy.problem.is_none());
@@ -313,7 +327,12 @@ fn outcome(
         stored: found,
         verdict,
         sources: taken.sources,
-        safe_to_format: whole && found && !taken.over_a_volume && may_format,
+        safe_to_format: whole && found && !taken.over_a_volume && taken.suspects.is_empty() && may_format,
+        files_damaged: taken
+            .suspects
+            .into_iter()
+            .map(|file| FailedFileDoc { path: file.path, error: file.suspicion.reason() })
+            .collect(),
         files_failed: taken.failed,
     };
     Outcome::judged(whole && reached && is_copied, document)

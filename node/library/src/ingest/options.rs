@@ -32,6 +32,9 @@ pub struct Options {
     /// The files come from the working folder, under the names that they have in the shoot.
     #[serde(skip)]
     pub are_edits: bool,
+    /// Every file of the named paths is read, so the result decides whether a card may be formatted. The ingest sets this.
+    #[serde(skip)]
+    pub is_card: bool,
     /// The files are earlier work, whatever their dates.
     #[serde(skip)]
     pub is_archive: bool,
@@ -47,6 +50,11 @@ pub struct Options {
 }
 
 impl Options {
+    /// Whether a file of a watched or working folder was saved over nothing.
+    pub(super) fn is_first_version(&self, name: &[u8]) -> bool {
+        self.new_names.contains(name) || (self.are_edits && !self.parents.contains_key(name))
+    }
+
     /// Says how template and clocks were understood.
     pub fn explain(&self, reporter: &Reporter) {
         self.name_template.iter().for_each(|template| reporter.notice(template.explained()));

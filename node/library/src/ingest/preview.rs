@@ -8,8 +8,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::Ingest;
+use super::damage::Signs;
 use super::describe::Describer;
-use super::reading::Reading;
+use super::reading::{Digest, Reading};
 use super::survey::{Found, Source, sources};
 use crate::listing::Listing;
 use crate::listing::date::Date;
@@ -83,10 +84,7 @@ pub(super) fn glance(source: &Source, describer: &mut Describer, reporter: &Repo
         (Reading::open(&source.path, || reporter.is_cancelled()).ok()?, [0; FIRST_BYTES]);
     let read = reading.read(&mut first).ok()?;
     describer.begin(&source.path, &first[..read], Want::Facts);
-    Some(reading.entry(
-        source,
-        [0; 16],
-        (Hash::of(&first), Sums { crc32: 0, xxh64: 0 }, Flaws::default()),
-        describer.finish(source).0,
-    ))
+    let sums = Sums { crc32: 0, xxh64: 0 };
+    let digest = Digest { hash: Hash::of(&first), sums, flaws: Flaws::default(), signs: Signs::default() };
+    Some(reading.entry(source, [0; 16], &digest, describer.finish(source).details))
 }

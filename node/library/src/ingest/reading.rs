@@ -17,6 +17,7 @@ use safelight_proto::catalog::{Details, Entry, Flaws, Sums};
 use safelight_proto::id::Hash;
 use safelight_proto::limit::SEGMENT;
 
+use super::damage::Signs;
 use super::flaws::FlawFinder;
 use super::survey::Source;
 
@@ -87,10 +88,19 @@ impl Hashers {
         self.flaws.update(bytes);
     }
 
-    pub fn finish(self) -> (Hash, Sums, Flaws) {
+    pub fn finish(self) -> Digest {
         let sums = Sums { crc32: self.crc32.finalize(), xxh64: self.xxh64.finish() };
-        (self.blake3.finalize().into(), sums, self.flaws.finish())
+        let (flaws, signs) = self.flaws.finish();
+        Digest { hash: self.blake3.finalize().into(), sums, flaws, signs }
     }
+}
+
+/// The result of [`Hashers`] for a whole file.
+pub struct Digest {
+    pub hash: Hash,
+    pub sums: Sums,
+    pub flaws: Flaws,
+    pub signs: Signs,
 }
 
 impl Head {
@@ -194,7 +204,7 @@ impl Reading {
         &self,
         source: &Source,
         head: [u8; 16],
-        (hash, sums, flaws): (Hash, Sums, Flaws),
+        &Digest { hash, sums, flaws, .. }: &Digest,
         details: Details,
     ) -> Entry {
         Entry {
@@ -231,11 +241,7 @@ impl Reading {
     }
 
     /// Hashes the whole file, whose first bytes were read already, then goes back to behind those.
-    pub fn hash_ahead(
-        &mut self,
-        head: &Head,
-        ended: impl Fn() -> bool,
-    ) -> Result<(Hash, Sums, Flaws), ReadError> {
+    pub fn hash_ahead(&mut self, head: &Head, ended: impl Fn() -> bool) -> Result<Digest, ReadError> {
         let mut hasher = head.hasher.clone();
         self.look_ahead(|bytes| hasher.update(bytes), ended)?;
         Ok(hasher.finish())

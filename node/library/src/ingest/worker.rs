@@ -23,6 +23,7 @@ use super::named::{Named, conclude};
 use super::options::Options;
 use super::rolls::StopReason;
 use super::survey::{Found, Source, Totals, sources_except, totals};
+use super::suspects;
 use super::{Ingest, Settings, Shoot, gaps};
 use crate::checkout::staging::{Copier, Staging};
 use crate::context::Library;
@@ -140,6 +141,10 @@ impl Worker {
         };
         self.copier = staging.map(|staging| Copier::start(staging, self.expected.bytes)).unwrap_or_default();
         let taken = self.take_all(paths, walk);
+        // Before the card leaves the backlog, so that a crash cannot lose both.
+        if let Ok(taken) = &taken {
+            self.runtime.block_on(suspects::report(&self.library, taken, &self.shoot.name));
+        }
         match (cards, &taken) {
             (Some(cards), Ok(taken)) => {
                 self.runtime.block_on(gaps::conclude(&self.library, cards, taken, &self.shoot.name))
@@ -149,6 +154,9 @@ impl Worker {
         }
         let taken = taken?;
         self.copier.finish();
+        if taken.other_copies > 0 {
+            self.reporter.notice(suspects::other_copies(taken.other_copies));
+        }
         self.describer.unused_clocks().for_each(|sentence| self.reporter.notice(sentence));
         Ok(taken)
     }

@@ -35,6 +35,11 @@ pub fn read<'a>(file: Span<'a>, found: &mut Findings<'a>) -> Option<()> {
     Some(())
 }
 
+/// The outermost table ends the file, so any cut takes it.
+pub fn has_last_table(file: Span) -> Option<()> {
+    records(file.skip(file.le::<4>(2)?)?).map(drop)
+}
+
 fn records<'a>(heap: Span<'a>) -> Option<impl Iterator<Item = (u64, Span<'a>)>> {
     let table = heap.skip(heap.le::<4>(heap.length.checked_sub(4)?)?)?;
     Some((0..table.le::<2>(0)?.min(RECORDS_MAX)).filter_map(move |index| {

@@ -1,12 +1,13 @@
 //! Whether a file has all the bytes that its own structure announces.
 
-use super::boxes;
 use super::tiff::{self, Directory};
+use super::{boxes, crw, mts, raf};
 use crate::span::{Endian, Span};
 
 /// Pages or layers of a TIFF that are followed. Their chain may be a circle.
 const DIRECTORIES_MAX: usize = 256;
 const SUBDIRECTORIES_MAX: u64 = 8;
+const AVCHD_PACKET_BYTES: usize = 192;
 const PHOTOSHOP_HEADER_BYTES: u64 = 26;
 /// Its table of rows is read in pieces of this length.
 const TABLE_PIECE_BYTES: u64 = 16 << 10;
@@ -16,12 +17,25 @@ type Check = fn(Span) -> Option<()>;
 
 pub fn check_for(first_bytes: &[u8]) -> Option<Check> {
     Some(match first_bytes.get(..8)?.split_at(4) {
-        (b"II*\0" | b"MM\0*", _) => whole_tiff,
+        (b"II*\0" | b"MM\0*" | b"IIRO" | b"IIRS" | b"MMOR", _) => whole_tiff,
+        (b"IIU\0", _) => whole_panasonic,
+        (b"FUJI", b"FILM") => |file| raf::sensor_data(file).map(drop),
+        (_, [_, _, b'H', b'E']) if first_bytes[8..].starts_with(b"APCCDR") => crw::has_last_table,
         (b"8BPS", _) => whole_photoshop,
         (b"RIFF", _) => |file| file.part(8, file.le::<4>(4)?).map(drop),
         (_, b"ftyp" | b"moov" | b"mdat" | b"wide") => whole_boxes,
+        _ if mts::packet_bytes(first_bytes) == Some(AVCHD_PACKET_BYTES) => {
+            |file| file.length.is_multiple_of(AVCHD_PACKET_BYTES as u64).then_some(())
+        }
         _ => return None,
     })
+}
+
+/// An RW2 gives no reliable length for its sensor data, so only a cut before that is found.
+fn whole_panasonic(file: Span) -> Option<()> {
+    let image = Directory::first(file).filter(Directory::has_all_values)?;
+    image.next_offset()?;
+    file.part(image.number(tiff::PANASONIC_RAW_OFFSET).unwrap_or(0), 1).map(drop)
 }
 
 fn whole_tiff(file: Span) -> Option<()> {

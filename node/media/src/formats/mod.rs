@@ -5,6 +5,7 @@
 mod boxes;
 mod cr3;
 mod crw;
+mod entropy;
 mod exif;
 pub mod findings;
 mod h264;
@@ -14,6 +15,7 @@ pub mod length;
 mod maker_note;
 mod movie;
 mod mts;
+mod payload;
 mod photoshop;
 mod png;
 mod raf;
@@ -56,6 +58,9 @@ pub fn read(file: Span) -> Findings {
     }
     photoshop::add_keywords(&mut found);
     found.is_cut_short = length::check_for(&first).is_some_and(|check| check(file).is_none());
+    found.is_whole_without_end =
+        first.starts_with(b"\xff\xd8\xff") && entropy::whole_without_end_marker(file).is_some();
+    found.payload = reader_for(&first).and_then(|_| payload::find(file, &first));
     found
 }
 

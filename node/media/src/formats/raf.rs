@@ -6,6 +6,7 @@ use crate::span::Span;
 
 const JPEG_POINTER_AT: u64 = 84;
 const RECORDS_POINTER_AT: u64 = 92;
+const SENSOR_POINTER_AT: u64 = 100;
 const RECORDS_MAX: u64 = 256;
 const CROPPED_SIZE: u64 = 0x111;
 
@@ -16,6 +17,11 @@ pub fn read<'a>(file: Span<'a>, found: &mut Findings<'a>) -> Option<()> {
     // The size in the EXIF is the preview's.
     found.pixels = sensor_size(file);
     Some(())
+}
+
+/// Fails unless the file has all of the sensor data.
+pub fn sensor_data(file: Span) -> Option<Span> {
+    file.part(file.be::<4>(SENSOR_POINTER_AT)?, file.be::<4>(SENSOR_POINTER_AT + 4)?)
 }
 
 fn sensor_size(file: Span) -> Option<(u32, u32)> {

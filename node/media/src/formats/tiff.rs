@@ -15,6 +15,7 @@ pub const STRIP_OFFSETS: u16 = 0x111;
 pub const SAMPLES_PER_PIXEL: u16 = 0x115;
 pub const ROWS_PER_STRIP: u16 = 0x116;
 pub const STRIP_LENGTHS: u16 = 0x117;
+pub const PANASONIC_RAW_OFFSET: u16 = 0x118;
 pub const PLANAR_LAYOUT: u16 = 0x11c;
 pub const PREDICTOR: u16 = 0x13d;
 pub const TILE_OFFSETS: u16 = 0x144;

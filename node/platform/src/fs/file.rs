@@ -76,7 +76,7 @@ impl FileId {
 
 /// Why the file at `path` must not be read, if so: that would download it, or give another file.
 pub fn why_not_to_read(path: &Path, meta: &Metadata) -> Option<&'static str> {
-    if sys::is_placeholder(meta) || is_icloud_stub(path) {
+    if is_placeholder(path, meta) || is_icloud_stub(path) {
         return Some(IN_THE_CLOUD);
     }
     (!sys::is_reachable(path)).then_some(UNREACHABLE)
@@ -164,9 +164,15 @@ pub fn lock_of_folder(folder: &Path) -> io::Result<File> {
     sys::lock_of_folder(folder)
 }
 
-/// Whether a cloud has taken the content of this file away, and left its name, length and date.
-pub fn is_placeholder(meta: &Metadata) -> bool {
-    sys::is_placeholder(meta)
+/// Whether a cloud has taken the content of this file away, and left its name and date. Dropbox's placeholders have no length.
+pub fn is_placeholder(path: &Path, meta: &Metadata) -> bool {
+    sys::is_placeholder(meta) || (meta.len() == 0 && has_dropbox_mark(path))
+}
+
+/// Outside of Apple's File Provider, Dropbox marks an online-only file with an extended attribute alone. Linux prefixes `user.`.
+fn has_dropbox_mark(path: &Path) -> bool {
+    let (tags, _) = super::tags::read(path);
+    tags.iter().any(|(name, _)| name.strip_prefix(b"user.").unwrap_or(name) == b"com.dropbox.placeholder")
 }
 
 /// Whether a folder, by a path without links, is the top of a mounted drive or share.
@@ -216,6 +222,19 @@ mod tests {
         rename(&one, &other).expect("renamed");
         hold(&other);
         remove(&other).expect("removed");
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn an_empty_file_with_the_mark_of_dropbox_is_a_placeholder() {
+        let file = tempfile::NamedTempFile::new().expect("a file");
+        let why = || why_not_to_read(file.path(), &file.path().metadata().expect("there"));
+        assert_eq!(why(), None);
+        let mark = vec![(b"user.com.dropbox.placeholder".to_vec(), vec![1])];
+        crate::fs::tags::write(file.as_file(), &mark, &Vec::new()).expect("marked");
+        assert_eq!(why(), Some(IN_THE_CLOUD));
+        fs::write(&file, "downloaded").expect("written");
+        assert_eq!(why(), None);
     }
 
     #[test]

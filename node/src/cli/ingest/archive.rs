@@ -38,6 +38,8 @@ pub fn page(document: &ArchiveTakenDoc) -> String {
     text += &failed(&document.files_failed, |count| {
         format!("KEEP the archive. Not taken in, {} in all", number(count))
     });
+    let damaged: Vec<_> = shoots.iter().flat_map(|shoot| shoot.files_damaged.clone()).collect();
+    text += &failed(&damaged, super::text::damaged_heading);
     if !document.not_safe.is_empty() {
         let shoots = counted(document.not_safe.len() as u64, "shoot is", "shoots are");
         text += &format!("KEEP the archive: {shoots} stored, but not safe yet.\n");

@@ -101,6 +101,7 @@ pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let IngestArgs { paths, shoot, shoot_per_folder, wait, report, .. } = args;
     let options = Options {
         is_archive: false,
+        is_card: false,
         parents: Default::default(),
         new_names: Default::default(),
         saved_over: Default::default(),

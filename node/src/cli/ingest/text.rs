@@ -28,6 +28,7 @@ pub fn page(document: &IngestDoc) -> String {
     text.extend(document.working_copy.as_ref().map(copied));
     // Whole folders may be among them.
     text.push_str(&failed(&document.files_failed, |count| format!("Not taken in, {} in all", number(count))));
+    text.push_str(&failed(&document.files_damaged, damaged_heading));
     text.push_str(&sources(&document.sources));
     let has_card_to_keep = document.sources.iter().any(|source| source.problem.is_some());
     text.push_str(match (document.stored, document.verdict) {
@@ -50,6 +51,10 @@ pub fn page(document: &IngestDoc) -> String {
         text.push_str("Do NOT format what is marked KEEP, even when the shoot is safe.\n");
     }
     text
+}
+
+pub fn damaged_heading(files: u64) -> String {
+    format!("Stored, but {} damaged", counted(files, "file looks", "files look"))
 }
 
 /// The two lights of each card; those that have to be kept whatever the verdict come first.

@@ -31,6 +31,8 @@ pub enum Inlet {
     Drive(String),
     /// Ended links and sign-ins that the journal lacks.
     Withdrawals,
+    /// One file that is stored but looked damaged when it was read, by a digest of its name. It counts in no verdict but its card's.
+    Suspect(u64),
 }
 
 impl Inlet {

@@ -187,6 +187,7 @@ impl Studio {
             let file = file.filter(|file| scan.stat(&path).is_some_and(|stat| stat.matches(file)));
             let reading = |file| Reading {
                 is_flawed: content_of(&file) % 2 == 1,
+                is_blank: false,
                 is_known: world.stored.contains(&content_of(&file)),
                 is_stored: false,
                 file,

@@ -26,6 +26,8 @@ use crate::watches::{WatchSettings, WatchState};
 
 const DELETED: &str = "it still lies here, but it was deleted from the library. Take the delete back, add it to a shoot again, or remove it here";
 const STALE_LOCK: &str = "this catalog has been locked for more than 12 hours. Close Lightroom; if that is not running, delete the .lock file beside the catalog";
+const EMPTY: &str =
+    "it is empty. If it is stored only in a cloud, download it. Otherwise replace or delete it";
 const RESTLESS: &str = "it keeps changing. It is taken in once the program that writes it has finished";
 const HELD: &str = "many files here may be damaged, so these are not taken in until you decide";
 const IN_PACKAGE: &str =
@@ -69,7 +71,7 @@ impl Watcher {
         let path = quoted(&self.folder.path);
         notice!(
             "original-damaged",
-            "it has changed although nobody saved it, so its drive may be failing. Your backup has the good file: `{}`. If you did change it: `{}`",
+            "it is blank, or has changed although nobody saved it, so its drive may be failing. Your backup has the good file: `{}`. If you did change it: `{}`",
             Step::RefillFolder { path: path.clone() },
             Step::AcceptInFolder { path }
         )
@@ -128,6 +130,12 @@ impl Watcher {
             let under_way = |why: &str| Gap { is_under_way: true, ..gap(path, why.to_owned().into()) };
             let own = if let Some(why) = self.failed.get(path) {
                 Some(Gap { mark: Some(pending.mark), ..gap(path, why.clone()) })
+            } else if pending
+                .reading
+                .as_ref()
+                .is_some_and(|read| read.is_blank && stat.bytes == 0 && !read.is_stored)
+            {
+                Some(Gap { mark: Some(pending.mark), ..gap(path, EMPTY.into()) })
             } else if is_stale {
                 Some(gap(path, STALE_LOCK.into()))
             } else if lock.is_some() || is_paused(stat, scan.record(path)) {

@@ -26,6 +26,7 @@ use crate::checkout::contents::locate;
 use crate::checkout::drive::{Drive, stat};
 use crate::checkout::folder::{Folder, author};
 use crate::folders::import::item_at;
+use crate::ingest::damage::{Damage, Structure};
 use crate::ingest::flaws::FlawFinder;
 use crate::lookup::custody::{Custody, custody, is_recoverable};
 use crate::sqlite;
@@ -64,7 +65,9 @@ impl Round<'_> {
         let has_only_arrivals = self.watched.is_some()
             && self.scan.changed.iter().all(|path| self.scan.record(path).is_none())
             && files(&self.scan.recorded).all(|(_, file)| file.doubt.is_none());
-        let unread = Vec::from_iter(due.extract_if(.., |path| has_only_arrivals && is_frame(path)));
+        let unread = Vec::from_iter(due.extract_if(.., |path| {
+            has_only_arrivals && is_frame(path) && self.scan.stat(path).is_some_and(|stat| stat.bytes > 0)
+        }));
         self.read(&due, &snapshots).await?;
         let sound = Arc::new(self.sound_contents().await?);
         let mut next = self.snapshot(&sound).await?;
@@ -251,11 +254,8 @@ fn read_file(
             .take(&at, seen)
             .map_err(|error| notice!("{}. {}", Notice::of_error(&error), last_kept(scan.record(path))))?;
     }
-    let examined = examine(copy.as_ref().unwrap_or(&at), path).map(|(content, is_flawed)| Reading {
-        file: item_at(&at, content, seen),
-        is_flawed,
-        is_known: false,
-        is_stored: false,
+    let examined = examine(copy.as_ref().unwrap_or(&at), path).map(|(content, is_flawed, is_blank)| {
+        Reading { file: item_at(&at, content, seen), is_flawed, is_blank, is_known: false, is_stored: false }
     });
     if copy.is_none() && !is_unchanged(&at, seen) {
         return Ok(None);
@@ -268,8 +268,8 @@ pub fn is_unchanged(path: &std::path::Path, seen: Stat) -> bool {
     stat(path).is_ok_and(|now| now == seen)
 }
 
-/// The content of a file, and whether it is flawed. Blocks.
-fn examine(path: &std::path::Path, name: &[u8]) -> io::Result<(Content, bool)> {
+/// The content of a file, whether it is flawed, and whether it is blank. Blocks.
+fn examine(path: &std::path::Path, name: &[u8]) -> io::Result<(Content, bool, bool)> {
     let (file, mut bytes, mut hasher) = (open_without_waiting(path)?, Vec::new(), blake3::Hasher::new());
     (&file).take(SEGMENT as u64).read_to_end(&mut bytes)?;
     let (head, mut finder) = (Entry::head_of(&bytes), FlawFinder::new(&bytes));
@@ -282,7 +282,8 @@ fn examine(path: &std::path::Path, name: &[u8]) -> io::Result<(Content, bool)> {
         bytes.clear();
         (&file).take(SEGMENT as u64).read_to_end(&mut bytes)?;
     }
-    let (flaws, bytes) = (finder.finish(), hasher.count());
+    let (flaws, signs) = finder.finish();
+    let bytes = hasher.count();
     let is_zeroed = flaws.zeroed_bytes > bytes / 2 && is_photo(split(name).1);
     Ok((
         Content { bytes, head, hash: hasher.finalize().into() },
@@ -292,5 +293,6 @@ fn examine(path: &std::path::Path, name: &[u8]) -> io::Result<(Content, bool)> {
             || flaws.is_malformed
             || flaws.is_cut_short
             || (is_frame(name) && flaws.lacks_end),
+        matches!(signs.damage(name, &Structure::default()), Some(Damage::Empty | Damage::Zeroed)),
     ))
 }

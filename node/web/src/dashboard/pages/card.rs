@@ -114,6 +114,7 @@ fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again
             }
         }
         (failed_files("Not taken in. If they cannot be read, try another card reader", &done.files_failed))
+        (failed_files("Stored, but these files look damaged", &done.files_damaged))
     }
 }
 

@@ -1,0 +1,137 @@
+//! Files that are stored as they were read, although the reading looks wrong. The reader may be at fault, so their card has to be
+//! kept until they are read whole or the owner accepts them.
+//!
+//! The backlog remembers each under an [`Inlet::Suspect`] of its own. They are backed up, so they do not lower the library's verdict.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use safelight_common::notice::public;
+use safelight_common::units::{counted, quoted};
+use safelight_common::{Notice, Step, notice};
+use safelight_proto::catalog::Entry;
+use safelight_proto::id::Hash;
+use safelight_store::db::backlog::{Gap, Inlet};
+use serde::{Deserialize, Serialize};
+
+use super::batch::Tally;
+use super::damage::Damage;
+use super::survey::Source;
+use crate::backlog::{Backlog, Gaps, file_gap};
+use crate::context::Library;
+
+/// The notice code of an empty photo or film.
+pub const EMPTY: &str = "file-empty";
+
+/// Identifies one reading of one file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReadingId {
+    /// The same for every reading of the file.
+    pub file: u64,
+    pub content: u64,
+}
+
+impl ReadingId {
+    /// A file of a card is known by its name and date, since the card may be mounted elsewhere next time.
+    pub fn on_card(source: &Source, file: &Entry) -> Self {
+        let name = source.path.file_name().unwrap_or_default().as_encoded_bytes();
+        Self::new(&[name, &file.modified_ns.unwrap_or(0).to_le_bytes()].concat(), file)
+    }
+
+    pub fn in_folder(source: &Source, file: &Entry) -> Self {
+        Self::new(source.path.as_os_str().as_encoded_bytes(), file)
+    }
+
+    fn new(key: &[u8], file: &Entry) -> Self {
+        let shorten = |hash: Hash| u64::from_le_bytes(std::array::from_fn(|at| hash.0[at]));
+        Self { file: shorten(Hash::of(key)), content: shorten(file.hash) }
+    }
+
+    pub fn is_accepted(self, backlog: &Backlog) -> bool {
+        let gaps = backlog.gaps(&Inlet::Suspect(self.file));
+        gaps.values().any(|gap| gap.is_left_out && gap.mark == Some(self.content))
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Suspicion {
+    Damaged(Damage),
+    /// The card gave other bytes for this file before.
+    Differs,
+}
+
+impl Suspicion {
+    pub fn reason(self) -> Notice {
+        match self {
+            Self::Damaged(Damage::Empty) => notice!("it is empty").coded(EMPTY),
+            Self::Damaged(Damage::CutShort) => notice!("file-cut-short", "it is cut short"),
+            Self::Damaged(Damage::Zeroed) => notice!("file-zeroed", "part or all of it is zeros"),
+            Self::Differs => notice!(
+                "file-differs",
+                "it differs from an earlier import of the same file. Both are kept, and the earlier one keeps its name"
+            ),
+        }
+    }
+}
+
+#[derive(Debug, Clone)]
+pub struct Suspect {
+    /// The index of the named path that the file belongs to.
+    pub root: usize,
+    pub path: String,
+    pub id: ReadingId,
+    pub suspicion: Suspicion,
+}
+
+/// Records the suspects of an ingest, and forgets earlier suspicions of the files that it read whole.
+pub(super) async fn report(library: &Library, taken: &Tally, shoot: &str) {
+    let known: BTreeSet<Inlet> = library.backlog.inlets().into_iter().collect();
+    let cleared = taken.whole.iter().map(|file| Inlet::Suspect(*file)).filter(|inlet| known.contains(inlet));
+    let mut news: BTreeMap<Inlet, Gaps> = cleared.map(|inlet| (inlet, Gaps::new())).collect();
+    for Suspect { path, id, suspicion, .. } in &taken.suspects {
+        let gap = Gap {
+            mark: Some(id.content),
+            is_left_out: id.is_accepted(&library.backlog),
+            ..file_gap(suspicion.reason(), Some(shoot))
+        };
+        news.entry(Inlet::Suspect(id.file)).or_default().insert(path.clone(), gap);
+    }
+    if !news.is_empty() {
+        library.backlog.report(news.into_iter().collect()).await;
+    }
+}
+
+/// Why a card with so many suspect files has to be kept, and what to do about it.
+pub fn advice(files: u64, card: &str) -> Notice {
+    notice!(
+        "card-damaged",
+        "{} damaged, and the card reader may be at fault. Import the card again with another reader. To accept the files as they \
+         are, use `{}`",
+        public(&counted(files, "file looks", "files look")),
+        Step::AcceptDamaged { path: quoted(Path::new(card)) }
+    )
+}
+
+pub(super) fn other_copies(files: u64) -> Notice {
+    notice!(
+        "other-copies",
+        "{} from an earlier import with the same name, date and size. Both are kept, and the earlier one keeps its name.",
+        public(&counted(files, "file differs", "files differ"))
+    )
+}
+
+/// The warning for `status`, while there are suspect files that the owner has not accepted.
+pub fn warning(backlog: &Backlog) -> Option<Notice> {
+    let paths = backlog.suspects();
+    let first = Path::new(paths.first()?);
+    // The outermost folder would reach other cards, and files that are not backed up.
+    let folder = first.parent().filter(|_| paths.len() > 1).unwrap_or(first);
+    Some(notice!(
+        "damaged-files",
+        "{} damaged when imported, starting with {}. Keep the card or the original, and import it again with another reader. To \
+         accept the files as they are, use `{}`",
+        public(&counted(paths.len() as u64, "file looked", "files looked")),
+        first,
+        Step::AcceptDamaged { path: quoted(folder) }
+    ))
+}

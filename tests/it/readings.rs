@@ -1,0 +1,107 @@
+//! A card cannot edit, and a placeholder is not a photo.
+
+use std::path::Path;
+use std::time::{Duration, SystemTime};
+
+use serde_json::Value;
+
+use crate::reused::{contents, recorded, work_in};
+use crate::support::camera::{jpeg, raw};
+use crate::support::folders::not_backed_up;
+use crate::support::photos::write;
+use crate::support::{Cluster, assert_same, fs, tree};
+use crate::words;
+
+fn photo(second: u8) -> Vec<u8> {
+    jpeg("Z8", &format!("2021:11:21 14:30:{second:02}"))
+}
+
+/// Writes a file as a reader gives it: the date stays, whatever the bytes are.
+fn give(folder: &Path, name: &str, bytes: &[u8]) {
+    write(folder, name, bytes);
+    let file = std::fs::File::options().write(true).open(folder.join(name)).expect("opens");
+    file.set_modified(SystemTime::UNIX_EPOCH + Duration::from_secs(1_637_505_000)).expect("dated");
+}
+
+fn damaged(document: &Value) -> Vec<&str> {
+    let files = document["files_damaged"].as_array().expect("a list");
+    files.iter().filter_map(|file| Path::new(file["path"].as_str()?).file_name()?.to_str()).collect()
+}
+
+#[test]
+fn damaged_files_hold_their_card_until_they_are_read_whole_or_accepted() {
+    let mut cluster = Cluster::easily_safe();
+    let [work, card] = ["work", "card"].map(|name| cluster.place(name));
+    work_in(&cluster, "studio", &work);
+    let ingest = words!["ingest", card, "--shoot", "Smith", "--wait", "safe"];
+    let mut zeroed = photo(2);
+    let half = zeroed.len() / 2;
+    zeroed[half..].fill(0);
+    give(&card, "1.JPG", &photo(1)[..half]);
+    give(&card, "2.JPG", &zeroed);
+    give(&card, "3.JPG", b"");
+    give(&card, "4.JPG", photo(4).strip_suffix(b"\xff\xd9").expect("its end marker"));
+    for new in [4, 0] {
+        let taken = cluster.ask("studio", &ingest).done();
+        assert_eq!(taken["files_new"], new);
+        assert_eq!(damaged(&taken), ["1.JPG", "2.JPG", "3.JPG"]);
+        assert_eq!(taken["safe_to_format"], false);
+        assert_eq!(taken["sources"][0]["safe_to_format"], false);
+    }
+
+    give(&card, "1.JPG", &photo(1));
+    give(&card, "2.JPG", &photo(2));
+    cluster.ask("studio", &words!["watch", "leave-out"]).done();
+    assert_eq!(damaged(&cluster.ask("studio", &ingest).done()), ["3.JPG"]);
+    assert_eq!(contents(&work), contents(&card), "the whole files replace the damaged copies");
+
+    assert_eq!(cluster.ask("studio", &words!["watch", "leave-out", card]).done()["accepted"], 1);
+    cluster.kill("studio");
+    cluster.start("studio");
+    assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
+}
+
+#[test]
+fn a_second_reading_with_a_wrong_byte_is_kept_beside_the_first() {
+    let cluster = Cluster::easily_safe();
+    let [work, card] = ["work", "card"].map(|name| cluster.place(name));
+    work_in(&cluster, "studio", &work);
+    let ingest = words!["ingest", card, "--shoot", "Smith", "--wait", "safe"];
+    let sound = raw("Z8", "2021:11:21 14:30:05");
+    let mut wrong = sound.clone();
+    wrong[150_000] ^= 1;
+    give(&card, "1.NEF", &sound);
+    cluster.ask("studio", &ingest).done();
+    give(&card, "1.NEF", &wrong);
+    assert_eq!(damaged(&cluster.ask("studio", &ingest).done()), ["1.NEF"]);
+    for folder in [work, cluster.restore_all("studio", "latest", &["--latest"])] {
+        assert!(fs::read(folder.join("Smith/1.NEF")).expect("there") == sound);
+        assert!(fs::read(folder.join("Smith/1 (2).NEF")).expect("there") == wrong);
+    }
+    give(&card, "1.NEF", &sound);
+    assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
+}
+
+#[test]
+fn empty_and_zeroed_photos_in_a_folder_are_not_backed_up_and_replace_nothing() {
+    let cluster = Cluster::easily_safe();
+    let jobs = cluster.place("jobs");
+    (1..=3).for_each(|number| give(&jobs, &format!("{number}.JPG"), &photo(number)));
+    let good = tree(&jobs);
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot", "Jobs"]).done();
+    recorded(&cluster, &jobs);
+    write(&jobs, "1.JPG", &vec![0; photo(1).len()]);
+    write(&jobs, "2.JPG", b"");
+    write(&jobs, "new.JPG", b"");
+    cluster.until("studio", "all three are named", |status| {
+        let named = not_backed_up(status);
+        ["1.JPG", "2.JPG", "new.JPG"].iter().all(|name| named.iter().any(|path| path.ends_with(name)))
+    });
+    assert_same(&good, &cluster.restore_all("studio", "latest", &["--latest"]).join("Jobs"));
+    fs::remove_file(jobs.join("new.JPG")).expect("removed");
+    cluster.ask("studio", &words!["working", "restore", "--folder", jobs]).done();
+    assert_eq!(
+        tree(&jobs).into_iter().filter(|(path, _)| good.contains_key(path)).collect::<Vec<_>>(),
+        Vec::from_iter(good)
+    );
+}
