@@ -5,11 +5,14 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::Value;
 
+use crate::notify::webhook;
 use crate::reused::{contents, recorded, work_in};
 use crate::support::camera::{jpeg, raw};
 use crate::support::folders::not_backed_up;
+use crate::support::http::Http;
 use crate::support::photos::write;
-use crate::support::{Cluster, assert_same, fs, tree};
+use crate::support::web::WebServer;
+use crate::support::{Cluster, assert_same, eventually, fs, tree};
 use crate::words;
 
 fn photo(second: u8) -> Vec<u8> {
@@ -49,6 +52,8 @@ fn damaged_files_hold_their_card_until_they_are_read_whole_or_accepted() {
         assert_eq!(taken["sources"][0]["safe_to_format"], false);
     }
 
+    assert!(cluster.status("studio")["warnings"].to_string().contains("3 files looked damaged"));
+
     give(&card, "1.JPG", &photo(1));
     give(&card, "2.JPG", &photo(2));
     cluster.ask("studio", &words!["watch", "leave-out"]).done();
@@ -59,6 +64,34 @@ fn damaged_files_hold_their_card_until_they_are_read_whole_or_accepted() {
     cluster.kill("studio");
     cluster.start("studio");
     assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
+}
+
+#[test]
+fn page_and_alert_wait_until_a_damaged_file_is_accepted() {
+    let cluster = Cluster::easily_safe();
+    let hook = WebServer::start();
+    webhook(&cluster, "studio", &hook);
+    let [card, other] = ["card", "other"].map(|name| cluster.place(name));
+    give(&card, "1.JPG", &photo(1));
+    give(&card, "2.JPG", b"");
+    let owner = Http::of(&cluster, "studio");
+    let job = owner.post("/add/card", &[("folder", card.to_str().expect("UTF-8")), ("shoot", "Smith")]);
+    let until = |words: &str| {
+        eventually(|| {
+            let page = owner.get(job.header("location")).text();
+            if page.contains(words) { Ok(()) } else { Err(page) }
+        });
+    };
+    until("Accept the damaged files");
+    until("format the card: not yet");
+    (3..=5).for_each(|number| give(&other, &format!("{number}.JPG"), &photo(number)));
+    cluster.ingest("studio", &other, "Jones");
+    hook.until("the sound card", |arrived| arrived.body.contains("(3 files) is SAFE"));
+    assert!(!hook.arrived().iter().any(|arrived| arrived.body.contains("(2 files) is SAFE")));
+
+    cluster.ask("studio", &words!["watch", "leave-out", card]).done();
+    until("format the card: yes");
+    hook.until("the accepted card", |arrived| arrived.body.contains("(2 files) is SAFE"));
 }
 
 #[test]

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::{Failure, NodeError, Signal, blocking, catch_panic, wall_millis};
+use safelight_common::{CardContents, Failure, NodeError, Signal, blocking, catch_panic, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_engine::workers::housekeeping;
@@ -72,10 +72,18 @@ async fn deliver(app: Arc<App>, parcel: Parcel) {
 }
 
 /// Notes a card that people are to be told of once it may be formatted. Blocks.
-pub fn expect_card(notifier: &Notifier, store: &Store, StoredCard { shoot, places, files }: StoredCard) {
+pub fn expect_card(notifier: &Notifier, store: &Store, StoredCard { shoot, contents, files }: StoredCard) {
     if let Ok(number) = getrandom::u64() {
-        let (shoot, places) = (shoot.iter().map(|id| id.0).collect(), Some(places));
-        notifier.expect(Card { number, shoot, files, places, taken_in: wall_millis(), safe_since: None });
+        let shoot = shoot.iter().map(|id| id.0).collect();
+        notifier.expect(Card {
+            number,
+            shoot,
+            files,
+            places: Some(contents.places),
+            suspects: contents.suspects,
+            taken_in: wall_millis(),
+            safe_since: None,
+        });
         // The worker saves them again, and reports a failure.
         let _ = save_notes(notifier, store);
     }
@@ -120,11 +128,13 @@ async fn look(app: &Arc<App>) -> Result<Vec<Parcel>, Failure> {
 async fn cards(app: &Arc<App>, now: u64) -> Result<Vec<Card>, Failure> {
     let mut judged = BTreeMap::new();
     for card in app.notifier.untold_cards() {
-        let mut files = match card.places {
+        let places = match card.places {
             Some(files) => files,
             None => files_of(&app.engine, card.shoot_ids(), card.taken_in).await?,
         };
-        judged.insert(card.number, judge(&app.engine, &mut files).await?.may_format());
+        // Only complete cards are waited for.
+        let contents = CardContents { places, is_complete: true, suspects: card.suspects };
+        judged.insert(card.number, judge(&app.library, contents).await?.may_format());
     }
     Ok(app.notifier.settle_cards(&judged, now))
 }

@@ -12,7 +12,7 @@ use safelight_library::folders::export::{RestoreFolders, restore_folders};
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::error::IngestError;
 use safelight_library::ingest::preview::{IngestPreview, IngestPreviewDoc, preview_names};
-use safelight_library::ingest::{Ingest, ingest};
+use safelight_library::ingest::{Ingest, ingest_undecided};
 use safelight_library::naming::Rules;
 use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::{Restore, Selection, restore};
@@ -23,26 +23,18 @@ use crate::recover::job::{Request, forget_result};
 use crate::status;
 use crate::trash::doubles;
 
-const DELETED_ELSEWHERE: &str = "some of these files were deleted on another computer, and are in the trash. To keep them, take them in again";
-
 impl Action for Ingest {
     type Document = IngestDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<IngestDoc>, Failure> {
         self.options.explain(reporter);
-        let mut done = ingest(&app.library, self, reporter).await?;
-        let rolls = done.document.rolls.iter().filter_map(|roll| roll.id.parse().ok()).collect();
-        if done.document.sources.iter().any(|source| source.safe_to_format)
+        let mut ingested = ingest_undecided(&app.library, self, reporter).await?;
+        if let Some(rolls) = ingested.protected_rolls()
             && doubles::settle(app, rolls).await?
         {
-            done.exit = Exit::Attention;
-            done.document.safe_to_format = false;
-            for source in &mut done.document.sources {
-                source.safe_to_format = false;
-                source.problem.get_or_insert_with(|| DELETED_ELSEWHERE.into());
-            }
+            ingested.note_deleted_elsewhere();
         }
-        Ok(done)
+        ingested.conclude(&app.library).await
     }
 }
 

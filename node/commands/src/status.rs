@@ -6,6 +6,7 @@ use safelight_common::{Failure, Notice, Outcome, Reporter, Verdict};
 use safelight_engine::phrase_quiz::{self, PhraseDoc};
 use safelight_engine::workers::drives::refresh_fully;
 use safelight_library::catalogs;
+use safelight_library::ingest::suspects;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -82,6 +83,7 @@ async fn advice(app: &Arc<App>) -> Vec<Notice> {
     all.extend(app.notifier.warnings());
     all.extend(library.watches.warnings());
     all.extend(library.landing.warnings());
+    all.extend(suspects::warning(&library.backlog));
     all.extend(recover::job::warnings(app));
     all.extend(returned::still_away(library));
     all.extend(thin::rescue::notice(&engine.store));

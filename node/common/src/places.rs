@@ -10,6 +10,24 @@ use serde::{Deserialize, Serialize};
 #[serde(from = "Runs", into = "Runs")]
 pub struct Places(pub BTreeMap<RollId, BTreeSet<u32>>);
 
+/// The evidence that an ingest leaves about its cards.
+#[derive(Debug, Clone, Default)]
+pub struct CardContents {
+    pub places: Places,
+    /// Every file was read and stored, and the cards hold nothing else of value.
+    pub is_complete: bool,
+    /// The readings that looked damaged. The owner may accept them later.
+    pub suspects: Vec<ReadingId>,
+}
+
+/// Identifies one reading of one file, without revealing its name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReadingId {
+    /// The same for every reading of the file.
+    pub file: u64,
+    pub content: u64,
+}
+
 /// The stored form: first and last place of each run. Most sets are whole rolls.
 type Runs = Vec<([u8; 32], Vec<(u32, u32)>)>;
 

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 use crate::notice::Notice;
-use crate::places::Places;
+use crate::places::CardContents;
 
 /// How far a command is. Unknown totals are left out.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -58,7 +58,7 @@ pub struct Reporter {
     /// Cancelled when the node stops, and not when the caller leaves.
     pub node_stop: CancellationToken,
     /// An ingest leaves the files of its cards here, for a caller that judges them again later.
-    pub card: Arc<OnceLock<Places>>,
+    pub card: Arc<OnceLock<CardContents>>,
 }
 
 /// The other end of a [`Reporter`]. Dropping it cancels the command.

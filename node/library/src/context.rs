@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use safelight_common::{Places, blocking};
+use safelight_common::{CardContents, blocking};
 use safelight_core::seal::ReadingKey;
 use safelight_engine::Engine;
 use safelight_proto::id::ShootId;
@@ -42,7 +42,7 @@ pub struct Library {
 /// A card that an ingest stored whole.
 pub struct StoredCard {
     pub shoot: BTreeSet<ShootId>,
-    pub places: Places,
+    pub contents: CardContents,
     pub files: u64,
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_common::Places;
+use safelight_common::{Places, ReadingId};
 use safelight_proto::id::ShootId;
 use serde::{Deserialize, Serialize};
 
@@ -24,6 +24,9 @@ pub struct Card {
     /// Where they are listed; None if an earlier version noted the card.
     #[serde(default)]
     pub places: Option<Places>,
+    /// The readings that looked damaged.
+    #[serde(default)]
+    pub suspects: Vec<ReadingId>,
     /// When it was taken in, milliseconds since 1970.
     pub taken_in: u64,
     /// When it was first safe to format.

@@ -119,6 +119,8 @@ fn document(concern: &Concern) -> ConcernDoc {
         }
         // Only actions have these causes, and their commands explain them.
         Cause::NothingStored
+        | Cause::CardIncomplete
+        | Cause::DamagedFiles(_)
         | Cause::DeletedFiles(_)
         | Cause::NoRecentAnswer
         | Cause::OnLeavingDrive

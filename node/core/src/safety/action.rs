@@ -153,6 +153,8 @@ impl Concern {
             | Cause::HistoryUnwritable => rests_on_other_copies,
             // These are found only for the action that they are about.
             Cause::NothingStored
+            | Cause::CardIncomplete
+            | Cause::DamagedFiles(_)
             | Cause::DeletedFiles(_)
             | Cause::NoRecentAnswer
             | Cause::OnLeavingDrive

@@ -19,10 +19,31 @@ use crate::place::{RollView, evaluate};
 pub struct Card<'a> {
     /// The catalog entries that the card's ingest wrote or recognised, by roll.
     pub files: &'a BTreeMap<RollId, BTreeSet<u32>>,
+    pub intake: Intake,
     /// A check of the drives that began after the question was asked.
     pub check: Option<&'a DriveCheck>,
     /// Whether every file lies in a folder that counts as a copy; `None` until that is checked.
     pub has_originals: Option<bool>,
+}
+
+/// Whether all of a card is in the library, and was read correctly.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Intake {
+    /// Every file was read and stored, and the card holds nothing else of value.
+    pub is_complete: bool,
+    /// Stored files that look damaged, and that the owner has not accepted.
+    pub damaged_files: u64,
+}
+
+impl Intake {
+    pub const WHOLE: Self = Self { is_complete: true, damaged_files: 0 };
+
+    /// These concerns are minor, because they do not make the stored files less safe.
+    fn concerns(self) -> impl Iterator<Item = Concern> {
+        let incomplete = (!self.is_complete).then_some(Cause::CardIncomplete);
+        let damaged = (self.damaged_files > 0).then_some(Cause::DamagedFiles(self.damaged_files));
+        incomplete.into_iter().chain(damaged).map(|cause| cause.is(Severity::Minor))
+    }
 }
 
 /// The card's files as the library shows them now.
@@ -49,6 +70,7 @@ pub(super) fn concerns(node: &Node, card: &Card) -> Vec<Concern> {
     if concerns.is_empty() {
         concerns.extend(stored.check_concern(node, card));
     }
+    concerns.extend(card.intake.concerns());
     concerns
 }
 

@@ -117,6 +117,10 @@ pub enum Cause {
 
     // Only for a card, or for originals that are to be freed.
     NothingStored,
+    /// Some of the card was not read or not stored.
+    CardIncomplete,
+    /// So many files of the card look damaged, and the owner has not accepted them.
+    DamagedFiles(u64),
     /// So many files of the card were deleted from the library since it was read.
     DeletedFiles(u64),
     /// The rule is met only with drives that have not answered in the last minutes.

@@ -40,14 +40,12 @@ pub struct Tally {
     pub failed: Vec<FailedFileDoc>,
     /// Stored files whose reading looks wrong.
     pub suspects: Vec<Suspect>,
-    /// The [`ReadingId::file`](super::suspects::ReadingId::file) of the other photos, films and sidecars.
+    /// The [`ReadingId::file`](safelight_common::ReadingId::file) of the other photos, films and sidecars.
     pub whole: Vec<u64>,
     /// Files with the path, date and length of an earlier one, and other content.
     pub other_copies: u64,
     /// Rolls written.
     pub rolls: Vec<RollDoc>,
-    /// A volume or the home of a Safelight node lies among the files.
-    pub over_a_volume: bool,
     /// What each named path came to, once all is done.
     pub sources: Vec<IngestSourceDoc>,
     /// Names of system litter that was left out.
@@ -85,7 +83,6 @@ impl Tally {
         self.whole.extend(other.whole);
         self.other_copies += other.other_copies;
         self.rolls.extend(other.rolls);
-        self.over_a_volume |= other.over_a_volume;
         self.sources.extend(other.sources);
         self.files.extend(other.files);
         for (root, (taken, failed)) in other.by_root {

@@ -1,4 +1,4 @@
-//! Gathers the evidence about a card, and asks whether it may be formatted. The command, the alert and the page all call [`judge`].
+//! Gathers the evidence about a card, and asks whether it may be formatted. The command, the alert and the page all ask here.
 //!
 //! A card is the catalog entries that its ingest wrote or recognised. Packing is followed by the records. An entry that its shoot
 //! no longer shows is followed by its content, to whichever shoot has the file now.
@@ -6,13 +6,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::{Content, Failure, Notice, Places, Verdict, notice};
-use safelight_core::safety::{self, Action, Card, Cause, Clearance, DriveCheck, Refusal, card_rolls};
+use safelight_common::{CardContents, Content, Failure, Notice, Places, Verdict, notice};
+use safelight_core::safety::{self, Action, Card, Cause, Clearance, DriveCheck, Intake, Refusal, card_rolls};
 use safelight_engine::Engine;
 use safelight_engine::workers::drives;
 use safelight_proto::id::{RollId, ShootId};
 
+use super::suspects::is_accepted;
+use crate::backlog::Backlog;
 use crate::catalogs::local_catalogs_by_id;
+use crate::context::Library;
 use crate::lookup::twins::twins;
 use crate::originals;
 
@@ -25,6 +28,14 @@ pub struct CardVerdict {
     pub rolls: BTreeSet<RollId>,
     /// Why its originals are not the copy that the rule counts on.
     pub lacks_originals: Option<Notice>,
+    checks: Checks,
+}
+
+/// The results of the costly checks, as far as they were run.
+#[derive(Clone, Default)]
+struct Checks {
+    drives: Option<DriveCheck>,
+    has_originals: Option<bool>,
 }
 
 impl CardVerdict {
@@ -39,6 +50,28 @@ impl CardVerdict {
     /// Files that no shoot shows any more. A vault cannot follow a move, so there these count, too.
     pub fn missing(&self) -> u64 {
         self.causes().map(|cause| if let Cause::DeletedFiles(files) = cause { files } else { 0 }).sum()
+    }
+
+    pub fn is_complete(&self) -> bool {
+        self.causes().all(|cause| cause != Cause::CardIncomplete)
+    }
+
+    /// Files that look damaged, and that the owner has not accepted.
+    pub fn damaged(&self) -> u64 {
+        self.causes().map(|cause| if let Cause::DamagedFiles(files) = cause { files } else { 0 }).sum()
+    }
+
+    /// Decides on one card among the judged `files`, without repeating the checks. A refusal of the files holds for every card.
+    pub(super) async fn clear_for(
+        &self,
+        engine: &Arc<Engine>,
+        files: &Places,
+        intake: Intake,
+    ) -> Result<Option<Clearance>, Failure> {
+        if !self.may_format() {
+            return Ok(None);
+        }
+        Ok(ask(engine, files, intake, self.checks.clone()).await?.decision.ok())
     }
 
     /// The reasons to keep the card that the shoot's own verdict does not show.
@@ -66,15 +99,31 @@ impl CardVerdict {
     }
 }
 
+/// Judges a card as it is now.
+pub async fn judge(library: &Library, mut card: CardContents) -> Result<CardVerdict, Failure> {
+    let intake = intake(&card, &library.backlog);
+    judge_files(&library.engine, &mut card.places, intake).await
+}
+
+pub(super) fn intake(card: &CardContents, backlog: &Backlog) -> Intake {
+    let damaged = card.suspects.iter().filter(|id| !is_accepted(**id, backlog));
+    Intake { is_complete: card.is_complete, damaged_files: damaged.count() as u64 }
+}
+
 /// Judges the `files` of a card, and updates the places of those that were moved. Drives and originals are checked only when
 /// nothing else blocks the card.
-pub async fn judge(engine: &Arc<Engine>, files: &mut Places) -> Result<CardVerdict, Failure> {
-    let by_records = judge_by_records(engine, files).await?;
+pub(super) async fn judge_files(
+    engine: &Arc<Engine>,
+    files: &mut Places,
+    intake: Intake,
+) -> Result<CardVerdict, Failure> {
+    let by_records = judge_by_records(engine, files, intake).await?;
     if by_records.only_cause() != Some(Cause::DrivesUnchecked) {
         return Ok(by_records);
     }
     let check = drives::refresh_fully(engine).await;
-    let checked = ask(engine, files, Some(check.clone()), None).await?;
+    let checked =
+        ask(engine, files, intake, Checks { drives: Some(check.clone()), has_originals: None }).await?;
     let Some(Cause::OriginalsUnchecked(rule)) = checked.only_cause() else {
         return Ok(CardVerdict { failed_check: !checked.may_format(), ..checked });
     };
@@ -82,7 +131,13 @@ pub async fn judge(engine: &Arc<Engine>, files: &mut Places) -> Result<CardVerdi
     let confirmed =
         engine.core.ask(move |node| node.doubting(node.staying_drives(), &unconfirmed).lately).await?;
     let lacks_originals = originals::card::lack(engine, files, checked.rolls, rule, confirmed).await?;
-    let judged = ask(engine, files, Some(check), Some(lacks_originals.is_none())).await?;
+    let judged = ask(
+        engine,
+        files,
+        intake,
+        Checks { drives: Some(check), has_originals: Some(lacks_originals.is_none()) },
+    )
+    .await?;
     Ok(CardVerdict { lacks_originals, ..judged })
 }
 
@@ -90,26 +145,33 @@ pub async fn judge(engine: &Arc<Engine>, files: &mut Places) -> Result<CardVerdi
 pub(super) async fn judge_by_records(
     engine: &Arc<Engine>,
     files: &mut Places,
+    intake: Intake,
 ) -> Result<CardVerdict, Failure> {
     follow_moves(engine, files).await?;
-    ask(engine, files, None, None).await
+    ask(engine, files, intake, Checks::default()).await
 }
 
 async fn ask(
     engine: &Arc<Engine>,
     files: &Places,
-    check: Option<DriveCheck>,
-    has_originals: Option<bool>,
+    intake: Intake,
+    checks: Checks,
 ) -> Result<CardVerdict, Failure> {
     let shared = Arc::clone(engine);
     let files = files.0.clone();
     let judged = engine.core.ask(move |node| {
-        let card = Card { files: &files, check: check.as_ref(), has_originals };
+        let card = Card {
+            files: &files,
+            intake,
+            check: checks.drives.as_ref(),
+            has_originals: checks.has_originals,
+        };
         CardVerdict {
             decision: safety::clear(node, shared.health(), Action::FormatCard(&card)),
             failed_check: false,
             rolls: card_rolls(node, &files),
             lacks_originals: None,
+            checks,
         }
     });
     Ok(judged.await?)

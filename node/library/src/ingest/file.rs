@@ -16,7 +16,7 @@ use super::known::Listed;
 use super::reading::{Hashers, Head, ReadError, Reading};
 use super::rolls::StopReason;
 use super::survey::Source;
-use super::suspects::{ReadingId, Suspect, Suspicion};
+use super::suspects::{Suspect, Suspicion, reading_id};
 use super::versions::Recipe;
 use super::worker::Worker;
 use crate::listing::kind::Kind;
@@ -279,7 +279,7 @@ impl Worker {
             return Ok(());
         }
         let is_card = self.options.is_card;
-        let id = if is_card { ReadingId::on_card(source, file) } else { ReadingId::in_folder(source, file) };
+        let id = reading_id(source, file, is_card);
         let mismatch = if is_card { self.shelf()?.and_then(|shelf| shelf.mismatch(file)) } else { None };
         let differs = (mismatch == Some(Mismatch::OtherReading)).then_some(Suspicion::Differs);
         let tally = &mut self.batch.tally;

@@ -41,6 +41,7 @@ mod known;
 pub mod listed;
 mod named;
 pub mod options;
+mod outcome;
 pub(crate) mod pieces;
 pub(crate) mod place;
 pub mod preview;
@@ -78,12 +79,12 @@ use safelight_proto::vocabulary::Rule;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use self::batch::Tally;
 use self::document::IngestDoc;
 use self::error::IngestError;
 use self::listed::Listed;
 use self::options::Options;
-use self::protect::{Protection, expect_card, protect};
+pub use self::outcome::Ingested;
+use self::protect::{expect_card, protect};
 use self::survey::Source;
 use self::worker::Worker;
 use crate::checkout::Checkout;
@@ -94,7 +95,6 @@ use crate::context::Library;
 use crate::lookup::twins::twins;
 use crate::moments;
 use crate::naming::Rules;
-use crate::restore::document::FailedFileDoc;
 use crate::shoots::{ids_named, strictest};
 
 /// Takes files in.
@@ -192,6 +192,16 @@ pub async fn ingest(
     ingest_except(library, request, BTreeSet::new(), reporter).await
 }
 
+/// Like [`ingest`], for a caller that has more evidence to add before the cards are decided.
+pub async fn ingest_undecided(
+    library: &Arc<Library>,
+    request: Ingest,
+    reporter: &Reporter,
+) -> Result<Ingested, Failure> {
+    let settings = settings_for(library, &request).await?;
+    store_and_wait(library, request, reporter, settings).await
+}
+
 /// Like [`ingest`], but skips the folders in `except`.
 pub async fn ingest_except(
     library: &Arc<Library>,
@@ -199,6 +209,11 @@ pub async fn ingest_except(
     except: BTreeSet<PathBuf>,
     reporter: &Reporter,
 ) -> Result<Outcome<IngestDoc>, Failure> {
+    let settings = Settings { except, ..settings_for(library, &request).await? };
+    ingest_with(library, request, reporter, settings).await
+}
+
+async fn settings_for(library: &Library, request: &Ingest) -> Result<Settings, Failure> {
     if request.options.name_template.is_some() && working_folder(&library.engine.store).is_none() {
         return Err(WorkingError::NoWorkingFolder.into());
     }
@@ -206,7 +221,7 @@ pub async fn ingest_except(
         true => Some(Arc::new(Listed::of(&library.engine, &request.shoot).await?)),
         false => None,
     };
-    ingest_with(library, request, reporter, Settings { except, listed, ..Settings::default() }).await
+    Ok(Settings { listed, ..Settings::default() })
 }
 
 /// Takes in some files of a folder, for the node's own sake: nobody is shown how far it is.
@@ -228,11 +243,21 @@ pub(crate) async fn ingest_files(
 
 async fn ingest_with(
     library: &Arc<Library>,
-    mut request: Ingest,
+    request: Ingest,
     reporter: &Reporter,
     settings: Settings,
 ) -> Result<Outcome<IngestDoc>, Failure> {
-    request.options.is_card = !request.by_listing;
+    store_and_wait(library, request, reporter, settings).await?.conclude(library).await
+}
+
+async fn store_and_wait(
+    library: &Arc<Library>,
+    mut request: Ingest,
+    reporter: &Reporter,
+    settings: Settings,
+) -> Result<Ingested, Failure> {
+    let is_card = !request.by_listing;
+    request.options.is_card = is_card;
     let _busy = library.engine.scrubs.busy();
     if let Err(refusal) = library.engine.home.take_photos() {
         gaps::refuse(library, &request, settings).await;
@@ -262,15 +287,8 @@ async fn ingest_with(
     passed_over.into_values().for_each(|(roll, place)| files.add(roll, [place]));
     let stored = taken.new + taken.known > 0;
     let ids = ids_of(&library.engine, &shoot).await?;
-    taken.suspects.retain(|suspect| !suspect.id.is_accepted(&library.backlog));
-    if !request.by_listing
-        && stored
-        && taken.failed.is_empty()
-        && !taken.over_a_volume
-        && taken.suspects.is_empty()
-    {
-        expect_card(library, &ids, &files, taken.new + taken.known, reporter).await;
-    }
+    let mut card = outcome::contents(&taken, files, is_card);
+    expect_card(library, &ids, &card, taken.new + taken.known, reporter).await;
     let working_copy = match copy {
         Some(Err(failure)) => Some(CopiedDoc::failed(failure)),
         Some(Ok(copy)) => {
@@ -283,7 +301,7 @@ async fn ingest_with(
         None => None,
     };
     tokio::task::spawn_blocking(memory::release_free_memory);
-    if request.wait == Wait::Safe && !request.by_listing && stored && taken.failed.is_empty() {
+    if request.wait == Wait::Safe && is_card && stored && taken.failed.is_empty() {
         reporter.notice(
             notice!("Copied and verified here. Keep the cards until the photos are at other places, too.")
                 .coded(COPIED),
@@ -292,50 +310,11 @@ async fn ingest_with(
     if request.wait == Wait::Safe {
         library.watches.send_gathered().await;
     }
-    let protection = protect(&library.engine, ids, files, &request, reporter).await?;
+    let protection = protect(&library.engine, ids, &mut card.places, &request, reporter).await?;
     if request.wait == Wait::Safe && protection.reached {
         moments::spread(library, reporter).await?;
     }
-    Ok(outcome(&shoot, taken, working_copy, protection))
-}
-
-fn outcome(
-    shoot: &Shoot,
-    mut taken: Tally,
-    working_copy: Option<CopiedDoc>,
-    Protection { verdict, reached, may_format }: Protection,
-) -> Outcome<IngestDoc> {
-    let whole = taken.failed.is_empty();
-    let found = taken.new + taken.known > 0;
-    for (root, source) in taken.sources.iter_mut().enumerate() {
-        let damaged = taken.suspects.iter().filter(|suspect| suspect.root == root).count() as u64;
-        if damaged > 0 {
-            source.problem.get_or_insert_with(|| suspects::advice(damaged, &source.path));
-        }
-        source.safe_to_format = source.problem.is_none() && may_format;
-    }
-    let is_copied = working_copy.as_ref().is_none_or(|copy| copy.problem.is_none());
-    let document = IngestDoc {
-        tally: taken.of_files(),
-        left_out: taken.left_out.into_iter().map(str::to_owned).collect(),
-        working_copy,
-        shoot: shoot.name.clone(),
-        files_new: taken.new,
-        files_known: taken.known,
-        bytes: taken.bytes,
-        rolls: taken.rolls,
-        stored: found,
-        verdict,
-        sources: taken.sources,
-        safe_to_format: whole && found && !taken.over_a_volume && taken.suspects.is_empty() && may_format,
-        files_damaged: taken
-            .suspects
-            .into_iter()
-            .map(|file| FailedFileDoc { path: file.path, error: file.suspicion.reason() })
-            .collect(),
-        files_failed: taken.failed,
-    };
-    Outcome::judged(whole && reached && is_copied, document)
+    Ok(Ingested { shoot: shoot.name, taken, card, is_card, working_copy, protection, has_lost_files: false })
 }
 
 /// A shoot's name as it is kept, if a shoot may be called so.

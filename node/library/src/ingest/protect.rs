@@ -6,14 +6,16 @@ use std::time::{Duration, Instant};
 
 use safelight_common::notice::public;
 use safelight_common::units::{bytes, counted};
-use safelight_common::{Failure, Notice, Places, Progress, Reporter, Step, Verdict, blocking, notice};
+use safelight_common::{
+    CardContents, Failure, Notice, Places, Progress, Reporter, Step, Verdict, blocking, notice,
+};
 use safelight_core::node::Node;
-
+use safelight_core::safety::Intake;
 use safelight_engine::Engine;
 use safelight_proto::id::{NodeId, RollId, ShootId};
 use safelight_proto::vocabulary::Rule;
 
-use super::card::{CardVerdict, files_of, judge, judge_by_records};
+use super::card::{CardVerdict, files_of, judge_by_records, judge_files};
 use super::error::IngestError;
 use super::{Ingest, Wait};
 use crate::context::{Library, StoredCard};
@@ -57,14 +59,17 @@ struct Standing {
 pub async fn expect_card(
     library: &Arc<Library>,
     shoot: &BTreeSet<ShootId>,
-    places: &Places,
+    card: &CardContents,
     files: u64,
     reporter: &Reporter,
 ) {
-    reporter.card.get_or_init(|| places.clone());
-    let (told, card) =
-        (Arc::clone(library), StoredCard { shoot: shoot.clone(), places: places.clone(), files });
-    blocking(move || (told.on_card_stored)(card)).await;
+    reporter.card.get_or_init(|| card.clone());
+    // An incomplete card never becomes safe to format.
+    if card.is_complete {
+        let library = Arc::clone(library);
+        let stored = StoredCard { shoot: shoot.clone(), contents: card.clone(), files };
+        blocking(move || (library.on_card_stored)(stored)).await;
+    }
 }
 
 /// How an ingest ends.
@@ -73,14 +78,15 @@ pub struct Protection {
     pub verdict: Verdict,
     /// What was waited for has come.
     pub reached: bool,
-    pub may_format: bool,
+    /// The decision on the stored files, as if they were a whole card.
+    pub stored: CardVerdict,
 }
 
 /// Judges the `files` that went to a shoot; with `--wait safe` once they are safe, or as soon as nothing can make them so.
 pub async fn protect(
     engine: &Arc<Engine>,
     shoot: BTreeSet<ShootId>,
-    files: Places,
+    files: &mut Places,
     request: &Ingest,
     reporter: &Reporter,
 ) -> Result<Protection, Failure> {
@@ -88,15 +94,16 @@ pub async fn protect(
     let verdict = judged.verdict();
     let reached = request.wait == Wait::Stored || verdict.is_safe();
     if request.by_listing {
-        return Ok(Protection { verdict, reached, may_format: false });
+        return Ok(Protection { verdict, reached, stored: judged });
     }
-    let shoot = judge_by_records(engine, &mut files_of(engine, shoot, u64::MAX).await?).await?;
-    Ok(Protection { verdict: verdict.max(shoot.verdict()), reached, may_format: judged.may_format() })
+    let shoot =
+        judge_by_records(engine, &mut files_of(engine, shoot, u64::MAX).await?, Intake::WHOLE).await?;
+    Ok(Protection { verdict: verdict.max(shoot.verdict()), reached, stored: judged })
 }
 
 async fn wait_for(
     engine: &Arc<Engine>,
-    mut files: Places,
+    files: &mut Places,
     wait: Wait,
     reporter: &Reporter,
 ) -> Result<CardVerdict, Failure> {
@@ -104,7 +111,7 @@ async fn wait_for(
     let (mut left, mut next_estimate) = (None, Instant::now());
     let mut failed_check_at = None;
     loop {
-        let judged = judge(engine, &mut files).await?;
+        let judged = judge_files(engine, files, Intake::WHOLE).await?;
         failed_check_at = failed_check_at.or_else(|| judged.failed_check.then(Instant::now));
         let awaits_drive = judged.verdict().is_safe()
             && !judged.may_format()

@@ -8,11 +8,10 @@ use std::path::Path;
 
 use safelight_common::notice::public;
 use safelight_common::units::{counted, quoted};
-use safelight_common::{Notice, Step, notice};
+use safelight_common::{Notice, ReadingId, Step, notice};
 use safelight_proto::catalog::Entry;
 use safelight_proto::id::Hash;
 use safelight_store::db::backlog::{Gap, Inlet};
-use serde::{Deserialize, Serialize};
 
 use super::batch::Tally;
 use super::damage::Damage;
@@ -23,34 +22,21 @@ use crate::context::Library;
 /// The notice code of an empty photo or film.
 pub const EMPTY: &str = "file-empty";
 
-/// Identifies one reading of one file.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReadingId {
-    /// The same for every reading of the file.
-    pub file: u64,
-    pub content: u64,
+/// A file of a card is known by its name and date, since the card may be mounted elsewhere next time. Others are known by their path.
+pub(super) fn reading_id(source: &Source, file: &Entry, is_card: bool) -> ReadingId {
+    let shorten = |hash: Hash| u64::from_le_bytes(std::array::from_fn(|at| hash.0[at]));
+    let key = if is_card {
+        let name = source.path.file_name().unwrap_or_default().as_encoded_bytes();
+        Hash::of(&[name, &file.modified_ns.unwrap_or(0).to_le_bytes()].concat())
+    } else {
+        Hash::of(source.path.as_os_str().as_encoded_bytes())
+    };
+    ReadingId { file: shorten(key), content: shorten(file.hash) }
 }
 
-impl ReadingId {
-    /// A file of a card is known by its name and date, since the card may be mounted elsewhere next time.
-    pub fn on_card(source: &Source, file: &Entry) -> Self {
-        let name = source.path.file_name().unwrap_or_default().as_encoded_bytes();
-        Self::new(&[name, &file.modified_ns.unwrap_or(0).to_le_bytes()].concat(), file)
-    }
-
-    pub fn in_folder(source: &Source, file: &Entry) -> Self {
-        Self::new(source.path.as_os_str().as_encoded_bytes(), file)
-    }
-
-    fn new(key: &[u8], file: &Entry) -> Self {
-        let shorten = |hash: Hash| u64::from_le_bytes(std::array::from_fn(|at| hash.0[at]));
-        Self { file: shorten(Hash::of(key)), content: shorten(file.hash) }
-    }
-
-    pub fn is_accepted(self, backlog: &Backlog) -> bool {
-        let gaps = backlog.gaps(&Inlet::Suspect(self.file));
-        gaps.values().any(|gap| gap.is_left_out && gap.mark == Some(self.content))
-    }
+pub(super) fn is_accepted(id: ReadingId, backlog: &Backlog) -> bool {
+    let gaps = backlog.gaps(&Inlet::Suspect(id.file));
+    gaps.values().any(|gap| gap.is_left_out && gap.mark == Some(id.content))
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -91,7 +77,7 @@ pub(super) async fn report(library: &Library, taken: &Tally, shoot: &str) {
     for Suspect { path, id, suspicion, .. } in &taken.suspects {
         let gap = Gap {
             mark: Some(id.content),
-            is_left_out: id.is_accepted(&library.backlog),
+            is_left_out: is_accepted(*id, &library.backlog),
             ..file_gap(suspicion.reason(), Some(shoot))
         };
         news.entry(Inlet::Suspect(id.file)).or_default().insert(path.clone(), gap);
@@ -102,7 +88,7 @@ pub(super) async fn report(library: &Library, taken: &Tally, shoot: &str) {
 }
 
 /// Why a card with so many suspect files has to be kept, and what to do about it.
-pub fn advice(files: u64, card: &str) -> Notice {
+pub(super) fn advice(files: u64, card: &str) -> Notice {
     notice!(
         "card-damaged",
         "{} damaged, and the card reader may be at fault. Import the card again with another reader. To accept the files as they \
@@ -124,7 +110,7 @@ pub(super) fn other_copies(files: u64) -> Notice {
 pub fn warning(backlog: &Backlog) -> Option<Notice> {
     let paths = backlog.suspects();
     let first = Path::new(paths.first()?);
-    // The outermost folder would reach other cards, and files that are not backed up.
+    // A folder further out could reach other cards, and files that are not backed up.
     let folder = first.parent().filter(|_| paths.len() > 1).unwrap_or(first);
     Some(notice!(
         "damaged-files",

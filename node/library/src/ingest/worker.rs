@@ -235,7 +235,6 @@ impl Worker {
             Found::Failed(path, error) => self.total.fail(path, error),
             Found::LeftOut(path, skip) => {
                 self.total.by_rule.count(Fate::LeftOut(skip.rule()), skip.files());
-                self.total.over_a_volume |= matches!(skip, Skip::Volume | Skip::Home);
                 match skip {
                     Skip::Litter(name, _) => drop(self.total.left_out.insert(name)),
                     Skip::Home => self.reporter.notice(format!("In {path} is left out: {skip}")),

@@ -148,9 +148,7 @@ fn take_in(
         return Err(Failure::usage(message));
     }
     let outcome = global.perform(request.clone().into())?;
-    let (exit, mut ingest): (Exit, IngestDoc) = (outcome.exit, read(outcome)?);
-    // A node of version 0.1.0 has one light for all cards.
-    ingest.sources.iter_mut().for_each(|card| card.safe_to_format |= ingest.safe_to_format);
+    let (exit, ingest): (Exit, IngestDoc) = (outcome.exit, read(outcome)?);
     let report = reports.map(|folder| report::write(&folder, &ingest)).transpose();
     let report =
         report.inspect_err(|error| tell(&format!("safelight: the report cannot be written: {error}")));

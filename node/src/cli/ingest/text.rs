@@ -29,7 +29,7 @@ pub fn page(document: &IngestDoc) -> String {
     // Whole folders may be among them.
     text.push_str(&failed(&document.files_failed, |count| format!("Not taken in, {} in all", number(count))));
     text.push_str(&failed(&document.files_damaged, damaged_heading));
-    text.push_str(&sources(&document.sources));
+    text.push_str(&sources(document));
     let has_card_to_keep = document.sources.iter().any(|source| source.problem.is_some());
     text.push_str(match (document.stored, document.verdict) {
         (false, _) => "NOT STORED. Keep the cards.\n",
@@ -58,13 +58,16 @@ pub fn damaged_heading(files: u64) -> String {
 }
 
 /// The two lights of each card; those that have to be kept whatever the verdict come first.
-fn sources(sources: &[IngestSourceDoc]) -> String {
+fn sources(document: &IngestDoc) -> String {
+    let sources = &document.sources;
     let line = |source: &IngestSourceDoc| {
         let path = plain(&source.path);
         let mut line = match &source.problem {
             Some(problem) => format!("  KEEP {path}: {}\n", plain(problem)),
             None => {
-                let second = if source.safe_to_format { "[x] safe to format" } else { "[ ] not safe yet" };
+                // A node of version 0.1.0 has one light for all cards.
+                let is_safe = source.safe_to_format || document.safe_to_format;
+                let second = if is_safe { "[x] safe to format" } else { "[ ] not safe yet" };
                 let files = counted(source.files, "file", "files");
                 format!("  {path}: {files}  [x] copied and verified here  {second}\n")
             }

@@ -7,7 +7,7 @@ use data_encoding::HEXLOWER;
 use parking_lot::Mutex;
 use safelight_commands::Command;
 use safelight_commands::accounts::Role;
-use safelight_common::{Failure, Places, random, wall_millis};
+use safelight_common::{CardContents, Failure, random, wall_millis};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -36,7 +36,7 @@ pub struct Begun {
     pub at_ms: u64,
     pub job: Job,
     /// See [`Reporter::card`].
-    pub card: Arc<OnceLock<Places>>,
+    pub card: Arc<OnceLock<CardContents>>,
     /// The form that began it, until that has been shown with its error.
     pub form: Mutex<Option<Arc<Sent>>>,
 }

@@ -145,7 +145,12 @@ fn a_card_needs_a_check_of_the_drives_that_it_depends_on() {
         blockers(
             world.node(1),
             HEALTHY,
-            Action::FormatCard(&Card { files: &files, check, has_originals: None }),
+            Action::FormatCard(&Card {
+                files: &files,
+                intake: safety::Intake::WHOLE,
+                check,
+                has_originals: None,
+            }),
         )
     };
     assert_eq!(blocks(None), [Cause::DrivesUnchecked]);
@@ -162,7 +167,8 @@ fn a_stopped_worker_blocks_every_action() {
     let ids = shoot_ids(world.node(1));
     let files = [(RollId([84; 32]), (0..10).collect())].into();
     let check = passed_check();
-    let card = Card { files: &files, check: Some(&check), has_originals: None };
+    let card =
+        Card { files: &files, intake: safety::Intake::WHOLE, check: Some(&check), has_originals: None };
     let release = Release { ids: &ids, rule: Rule::default(), check: &check, accepts_fewer_copies: false };
     Scene::new().ask(&world, |node, evidence| {
         for action in [

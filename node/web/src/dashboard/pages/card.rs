@@ -1,15 +1,17 @@
 //! A card on its way in, with its two lights: copied and verified here, and safe to format.
 
+use std::path::Path;
 use std::time::Duration;
 
 use maud::{Markup, html};
 use safelight_common::Notice;
 use safelight_common::units::{about, bytes, counted, moment, number, rfc3339};
 use safelight_library::ingest::card::{CardVerdict, judge};
-use safelight_library::ingest::document::IngestDoc;
+use safelight_library::ingest::document::{IngestDoc, IngestSourceDoc};
 use safelight_library::ingest::{COPIED, PROTECTING};
 use safelight_library::restore::document::FailedFileDoc;
 
+use super::to_do::LEAVE_OUT;
 use super::working;
 use crate::dashboard::jobs::Begun;
 use crate::dashboard::page::{Page, Shown};
@@ -51,9 +53,10 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
         });
     };
     // People format a card long after its job has ended, so it is judged whenever it is shown.
-    let judged = judge(page.app().engine(), &mut begun.card.get().cloned().unwrap_or_default()).await?;
+    let contents = begun.card.get().cloned().unwrap_or_default();
+    let judged = judge(page.app().library(), contents).await?;
     Ok(html! {
-        (ended(&which, card, done, &judged, again))
+        (ended(page, &which, card, done, &judged, again))
         @if done.stored && working::is_lacking(page) {
             (page.button("Get plain files for editing", working::HERE, &[("shoot", &done.shoot)]))
         }
@@ -75,11 +78,25 @@ fn under_way(which: &str, now: &JobDoc) -> Markup {
     html! { (answer(tone, "Keep the card.", &state, which)) section.card.stack { (lights(first, second)) (how_far(now)) } }
 }
 
-fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again: Markup) -> Markup {
+fn ended(
+    page: &Page,
+    which: &str,
+    card: &Card,
+    done: &IngestDoc,
+    judged: &CardVerdict,
+    again: Markup,
+) -> Markup {
     let is_safe = judged.may_format();
     let notices = judged.notices();
-    let problems: Vec<_> = done.sources.iter().filter_map(|source| source.problem.as_ref()).collect();
-    let is_whole = done.stored && done.files_failed.is_empty() && problems.is_empty();
+    let is_whole = judged.is_complete();
+    let is_damaged = judged.damaged() > 0;
+    // Since the ingest, the owner may have accepted its damaged files or taken deleted ones back.
+    let problems =
+        done.sources.iter().filter_map(|source| source.problem.as_ref()).filter(|_| !is_whole || is_damaged);
+    let is_on = |source: &&IngestSourceDoc| {
+        done.files_damaged.iter().any(|file| Path::new(&file.path).starts_with(&source.path))
+    };
+    let to_accept = done.sources.iter().filter(|_| is_damaged && page.is_owner()).filter(is_on);
     let light = |is_on| if is_on { Light::On } else { Light::Off };
     let about = html! {
         (which) " " (counted(done.files_new, "new file", "new files")) ", " (bytes(done.bytes)) "."
@@ -91,17 +108,18 @@ fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again
                 (about) " " strong { "If it is on a card, format that only if nothing else is on it." }
             })),
             (true, true) => (answer(Tone::Safe, "The card is", "safe to format", about)),
+            (true, false) if is_damaged => (answer(Tone::Risk, "Some files look damaged.", "Keep the card", about)),
             (true, false) => (answer(Tone::Risk, "Not safe yet.", "Keep the card", about)),
             (false, _) => (answer(Tone::Risk, "Not all of it is in.", "Keep the card", about)),
         }
         section.card.stack {
-            (lights(light(is_whole), light(is_whole && is_safe)))
+            (lights(light(is_whole), light(is_safe)))
             @for problem in problems { (paragraph(problem)) }
             @if judged.missing() > 0 {
                 p { (counted(judged.missing(), "file of this card was", "files of this card were")) " deleted from the library since." }
             } @else if !notices.is_empty() {
                 @for why in &notices { (advised(why, true, false)) }
-            } @else if is_whole && !is_safe {
+            } @else if is_whole && !is_safe && !is_damaged {
                 p { "The " a href="/" { "overview" } " says what is missing. This light turns green by itself." }
             }
             @if let Some(copy) = &done.working_copy {
@@ -110,7 +128,8 @@ fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again
             }
             div.row {
                 @if done.stored { a.button.main href={ "/shoots/" (in_url(&done.shoot)) } { "See the shoot" } }
-                @if !(is_whole && is_safe) { (again) }
+                @if !is_safe { (again) }
+                @for source in to_accept { (page.button("Accept the damaged files", LEAVE_OUT, &[("path", &source.path)])) }
             }
         }
         (failed_files("Not taken in. If they cannot be read, try another card reader", &done.files_failed))
