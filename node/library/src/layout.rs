@@ -21,7 +21,8 @@ use crate::store::with_store;
 /// Tells which records are of one shoot. A record keeps the name that its shoot had before a rename, a merge or a split.
 #[derive(Clone)]
 pub struct Members {
-    names: BTreeSet<String>,
+    /// Its name, and those that it had.
+    pub names: BTreeSet<String>,
     /// The contents that the shoot shows, each with whether it came from another shoot.
     pub contents: HashMap<Hash, bool>,
 }

@@ -214,3 +214,27 @@ fn files_that_are_being_written_are_not_called_missing() {
     }
     assert_eq!(ingest.finish().done()["working_copy"]["files"], 300);
 }
+
+#[test]
+fn photos_dragged_to_another_job_outlast_the_freeing_and_deletion_of_their_shoot() {
+    let (cluster, work) = studio();
+    recorded(&cluster, &work);
+    let job = fs::read_dir(&work).expect("there").next().expect("the job").expect("listed").path();
+    let other = work.join("Jones");
+    fs::create_dir_all(&other).expect("a folder");
+    for name in ["IMG_3.NEF", "IMG_3.JPG", "IMG_3.xmp"] {
+        fs::rename(job.join(name), other.join(name)).expect("dragged");
+    }
+    recorded(&cluster, &work);
+    let dragged = tree(&other);
+
+    let freed = cluster.ask("studio", &words!["working", "free", "Smith", "--fewer-copies"]).json();
+    assert_eq!(freed["freed"]["files"], 6, "{freed}");
+    assert_same(&dragged, &other);
+    let deleted = cluster.ask("studio", &words!["delete", "Smith", "--with-copies"]);
+    assert!(deleted.err.contains("Jones") && deleted.json()["files"] == 6, "{deleted:#?}");
+    assert_same(&dragged, &other);
+    until_files(&cluster, "Smith", 3);
+    assert_ne!(cluster.ask("studio", &words!["delete", "Smith"]).code, Some(0));
+    until_files(&cluster, "Smith", 3);
+}

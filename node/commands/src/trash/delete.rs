@@ -31,6 +31,7 @@ use serde::{Deserialize, Serialize};
 use super::choose::{Chosen, choose, is_among, pieces_of_deleted};
 use super::document::DeletionDoc;
 use super::error::TrashError;
+use super::spared::{guests, spare};
 use crate::action::Action;
 use crate::app::App;
 use crate::links::{self, recall};
@@ -61,28 +62,32 @@ impl Action for Delete {
         let clearance = clear_deletion(engine).await?;
         catalogs::measure_deleted(engine).await?;
         let found = shoots::shoot_of(engine, self.shoot).await?;
-        let (bodies, files, bytes, all_found, only) = match self.paths.is_empty() {
-            true => {
-                let rolls = found.rolls.clone();
-                let records = engine.core.ask(move |node| {
-                    rolls.iter().map(|roll| Body::Trash(node.manifest().deleting_all(roll))).collect()
-                });
-                (records.await?, found.files(), found.bytes(), true, None)
-            }
-            false => {
-                let lists = wait_for_catalogs(engine, &found.rolls, reporter).await?;
-                let listing = Listing::of(engine, &found, lists).await?;
+        let guests = guests(app, &found, self.paths.is_empty()).await?;
+        let mut is_complete = true;
+        let (bodies, files, bytes, only) = if self.paths.is_empty() && guests.is_empty() {
+            let rolls = found.rolls.clone();
+            let records = engine.core.ask(move |node| {
+                rolls.iter().map(|roll| Body::Trash(node.manifest().deleting_all(roll))).collect()
+            });
+            (records.await?, found.files(), found.bytes(), None)
+        } else {
+            let lists = wait_for_catalogs(engine, &found.rolls, reporter).await?;
+            let listing = Listing::of(engine, &found, lists).await?;
+            let mut named = None;
+            if !self.paths.is_empty() {
                 let (chosen, missing) = choose(&found, &listing, &self.paths, shown(&found))?;
                 missing.iter().for_each(|missing| reporter.notice(missing));
-                tell_of_earlier_versions(&found, &listing, &chosen, reporter);
-                (
-                    deleting(engine, &found, &chosen).await?,
-                    chosen.files,
-                    chosen.bytes,
-                    missing.is_empty(),
-                    Some(Places(chosen.only_places())),
-                )
+                is_complete = missing.is_empty();
+                named = Some(chosen);
             }
+            let (chosen, spared) = spare(&found, &listing, named, &guests)?;
+            if let Some(spared) = spared {
+                reporter.notice(spared);
+                is_complete = false;
+            }
+            tell_of_earlier_versions(&found, &listing, &chosen, reporter);
+            let bodies = deleting(engine, &found, &chosen).await?;
+            (bodies, chosen.files, chosen.bytes, Some(Places(chosen.only_places())))
         };
         let is_shown = shown(&found);
         let is_going = |roll: &RollId, place| {
@@ -116,7 +121,7 @@ impl Action for Delete {
         }
         drop(one);
         withdraw_from_clients(app, &name, &deleted, reporter).await;
-        Ok(Outcome::judged(all_found && are_gone, document))
+        Ok(Outcome::judged(is_complete && are_gone, document))
     }
 }
 

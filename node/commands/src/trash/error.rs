@@ -16,12 +16,17 @@ pub enum TrashError {
     Erased { shoot: String },
     #[error("part of Safelight has stopped, so nothing was deleted")]
     NeedsRestart,
+    #[error("these files are in the folder of another job: {folders}; nothing was deleted")]
+    InOtherJob { folders: String },
 }
 
 impl Explain for TrashError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NoSuchFile { .. } => notice!("`{}` and `{}` list the names", Step::Files, Step::Trash),
+            Self::InOtherJob { .. } => {
+                "remove them from that folder first. If it is this shoot's own folder, give the shoot that name".into()
+            }
             Self::NothingDeleted { .. } => Step::Trash.into(),
             Self::NeedsRestart => "restart Safelight, and try again".into(),
             Self::Erased { .. } => "if you still have the card or another copy, take it in again".into(),

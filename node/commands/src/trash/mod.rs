@@ -8,6 +8,7 @@ pub mod document;
 pub(crate) mod doubles;
 pub mod error;
 pub(crate) mod moved;
+mod spared;
 pub mod undelete;
 
 use std::collections::{BTreeMap, BTreeSet};

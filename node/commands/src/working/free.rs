@@ -1,5 +1,6 @@
 //! `working free`: takes the files of safe shoots out of a folder.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -14,6 +15,7 @@ use safelight_library::checkout::folder::Folder;
 use safelight_library::checkout::{Checkout, Manner};
 use safelight_library::folders::back::Chosen;
 use safelight_library::folders::free::{FreedDoc, free};
+use safelight_library::folders::other_jobs::guests_in;
 use safelight_library::layout::Members;
 use safelight_library::listing::Listing;
 use safelight_library::shoots::{ShootView, find_shoot, list_shoots, title};
@@ -35,8 +37,16 @@ pub(super) async fn free_shoots(
 ) -> Result<FreedDoc, Failure> {
     let safe = safe_shoots(folder, shoots, fewer_copies).await?;
     let own = safe.clone();
-    let chosen: Chosen =
-        Arc::new(move |_, item| item.file().is_some_and(|file| own.iter().any(|shoot| shoot.has(file))));
+    let mut guests = BTreeSet::new();
+    for shoot in &safe {
+        let found = guests_in(folder, shoot).await?.into_iter();
+        guests.extend(found.filter(|guest| guest.file.presence == Presence::There).map(|guest| guest.path));
+    }
+    let staying: Vec<String> =
+        guests.iter().map(|path| format!("{}: it is in another job's folder", text(path))).collect();
+    let chosen: Chosen = Arc::new(move |path, item| {
+        !guests.contains(path) && item.file().is_some_and(|file| own.iter().any(|shoot| shoot.has(file)))
+    });
     // With no copy to spare, damage that only reading shows has to count before anything goes.
     if fewer_copies && !dry_run {
         free(&Checkout::begin(folder, Manner::Rehearsal, reporter).await?, Arc::clone(&chosen)).await?;
@@ -56,6 +66,7 @@ pub(super) async fn free_shoots(
         .await?;
     let mut freed = free(&checkout, chosen).await?;
     freed.kept.extend(strays.keys().map(|path| format!("{}: the shoot does not have it", text(path))));
+    freed.kept.extend(staying);
     Ok(freed)
 }
 

@@ -11,12 +11,12 @@ use std::sync::Arc;
 use safelight_common::{Content, Failure};
 use safelight_core::files::split;
 use safelight_engine::Engine;
-use safelight_folders::names::caseless;
 use safelight_folders::tree::{ancestors, last_name, parent};
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Presence};
 
 use crate::deletions::pending::leaving;
+use crate::folders::other_jobs::{is_named_after, is_year_or_month};
 use crate::listing::kind::Kind;
 use crate::listing::{Listing, shown};
 use crate::lookup::locate::shoots_with;
@@ -211,22 +211,6 @@ impl<'a> Origins<'a> {
         let known = self.spellings.get(&(shoot.to_owned(), name.to_ascii_lowercase()));
         known.filter(|known| split(known).0 == split(&name).0).cloned().unwrap_or(name)
     }
-}
-
-/// Whether a folder is called as a shoot is: `Smith` and `2021-11-21 Smith` for "Smith", `2019/Wedding` for "2019 Wedding".
-fn is_named_after(folder: &[u8], shoot: &str) -> bool {
-    let letters =
-        |text: &[u8]| caseless(text).chars().filter(|letter| letter.is_alphanumeric()).collect::<String>();
-    let (name, shoot) = (letters(last_name(folder)), letters(shoot.as_bytes()));
-    let is_dated =
-        name.strip_suffix(&shoot).is_some_and(|date| date.bytes().all(|byte| byte.is_ascii_digit()));
-    !shoot.is_empty() && (is_dated || letters(folder) == shoot)
-}
-
-/// Such a folder holds shoots, and is none.
-pub(crate) fn is_year_or_month(folder: &[u8]) -> bool {
-    let name = last_name(folder);
-    name.len() <= "2026-11".len() && name.iter().all(|byte| byte.is_ascii_digit() || b"-_ ".contains(byte))
 }
 
 /// The names of the files right in each folder.

@@ -12,11 +12,12 @@ use safelight_platform::path::portable;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Presence};
 
-use super::origin::{Neighbour, Origins, is_year_or_month};
+use super::origin::{Neighbour, Origins};
 use super::round::{Round, is_unchanged};
 use crate::archive;
 use crate::checkout::folder::Folder;
 use crate::folders::import::stored;
+use crate::folders::other_jobs::is_year_or_month;
 use crate::ingest::ingest_files;
 use crate::ingest::listed::Listed;
 use crate::ingest::options::Options;

@@ -1,0 +1,82 @@
+//! Files that `delete` leaves in their shoot, because another job's folder has them.
+
+use std::collections::BTreeSet;
+
+use safelight_common::units::{counted, sample};
+use safelight_common::{Failure, Notice, notice};
+use safelight_folders::tree::parent;
+use safelight_library::checkout::account::text;
+use safelight_library::checkout::folder::Folder;
+use safelight_library::folders::other_jobs::{Guest, guests_elsewhere, guests_in};
+use safelight_library::layout::Members;
+use safelight_library::listing::{Listing, shown};
+use safelight_library::shoots::{ShootView, title};
+
+use super::choose::{Chosen, is_among};
+use super::error::TrashError;
+use crate::app::App;
+
+/// Finds the files of `shoot` in the folders of other jobs. For files that are deleted by name, only this computer's folders count:
+/// the folders of a lost studio never change, and would keep a file for good.
+pub(super) async fn guests(
+    app: &App,
+    shoot: &ShootView,
+    is_whole_shoot: bool,
+) -> Result<Vec<Guest>, Failure> {
+    let members = Members::of(&app.engine, shoot, &Listing::of(&app.engine, shoot, Vec::new()).await?);
+    let mut guests = Vec::new();
+    for folder in Folder::all(&app.library) {
+        guests.extend(guests_in(&folder, &members).await?);
+    }
+    if is_whole_shoot {
+        guests.extend(guests_elsewhere(&app.library, &members).await?);
+    }
+    guests.retain(|guest| members.has(&guest.file));
+    Ok(guests)
+}
+
+/// Removes the `guests` and their other versions from `chosen`, or from the whole shoot without it. Also returns a notice if any stay.
+pub(super) fn spare(
+    shoot: &ShootView,
+    listing: &Listing,
+    chosen: Option<Chosen>,
+    guests: &[Guest],
+) -> Result<(Chosen, Option<Notice>), Failure> {
+    let contents: BTreeSet<_> = guests.iter().map(|guest| guest.file.hash).collect();
+    let files: Vec<_> = listing.files(shown(shoot)).collect();
+    let spared_paths: BTreeSet<Vec<u8>> = files
+        .iter()
+        .filter(|file| contents.contains(&file.entry().hash))
+        .map(|file| file.latest_path())
+        .collect();
+    let meant = chosen.map(|chosen| chosen.only_places());
+    let mut going = Chosen::default();
+    let mut spared = 0;
+    for file in &files {
+        let is_meant = |places| file.places.iter().any(|place| is_among(places, &place.roll, place.number));
+        if !meant.as_ref().is_none_or(is_meant) {
+            continue;
+        }
+        if spared_paths.contains(&file.latest_path()) {
+            spared += 1;
+        } else {
+            file.places.iter().for_each(|place| going.add(place.roll, place.number, place.entry.bytes));
+        }
+    }
+    if spared == 0 {
+        return Ok((going, None));
+    }
+    let folders: BTreeSet<String> = guests.iter().map(|guest| text(parent(&guest.path))).collect();
+    let folders = sample(&Vec::from_iter(folders));
+    if going.files == 0 {
+        return Err(TrashError::InOtherJob { folders }.into());
+    }
+    let notice = notice!(
+        "{} not deleted from {}, because another job uses them: {}. To keep them, split them off into a shoot of their own. \
+         To delete them, remove them from that folder first.",
+        counted(spared, "file was", "files were"),
+        title(shoot),
+        folders
+    );
+    Ok((going, Some(notice)))
+}

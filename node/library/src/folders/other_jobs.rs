@@ -1,0 +1,136 @@
+//! Finds the files of a shoot that were dragged into the folder of another job. Freeing or deleting the shoot must not take them.
+
+use std::collections::BTreeSet;
+
+use safelight_common::Failure;
+use safelight_folders::names::caseless;
+use safelight_folders::tree::{Tree, ancestors, files, last_name, parent, path_of};
+use safelight_proto::journal::{FileItem, Item, Presence};
+
+use crate::checkout::folder::Folder;
+use crate::context::Library;
+use crate::layout::{Layout, Members};
+use crate::store::with_store;
+use crate::watches::WatchSettings;
+
+/// A file of one shoot in the folder of another job.
+pub struct Guest {
+    /// Its path in the working or watched folder.
+    pub path: Vec<u8>,
+    pub file: FileItem,
+}
+
+/// Returns the guests from `shoot` in one of this computer's folders.
+pub async fn guests_in(folder: &Folder, shoot: &Members) -> Result<Vec<Guest>, Failure> {
+    let shoot = shoot.clone();
+    let find = move |folder: &Folder| {
+        let watched = WatchSettings::of(folder.store()).folders;
+        let is_one_shoot =
+            watched.iter().any(|one| one.path.as_path() == folder.path && !one.shoot_per_folder);
+        if is_one_shoot && !folder.is_working() {
+            return Ok(Vec::new());
+        }
+        let is_of_shoot = |_: &[u8], item: &Item| item.file().is_some_and(|file| shoot.has(file));
+        Ok(in_other_jobs(&folder.recorded(is_of_shoot)?, &shoot.names))
+    };
+    folder.with(find).await
+}
+
+/// Returns the guests from `shoot` in the folders of other studios, as the journal has them.
+pub async fn guests_elsewhere(library: &Library, shoot: &Members) -> Result<Vec<Guest>, Failure> {
+    let me = library.engine.me;
+    let shoot = shoot.clone();
+    let find = move |store: &_| {
+        let trees =
+            Layout::read(store, &shoot)?.trees.into_iter().filter(|(history, _)| history.studio != me);
+        Ok(trees.flat_map(|(_, tree)| in_other_jobs(&tree, &shoot.names)).collect())
+    };
+    with_store(&library.engine, find).await
+}
+
+/// Returns the files in `tree` that lie in another job's folder. `tree` is one shoot's part of a folder of jobs, and `names` are
+/// the names that this shoot has or had.
+///
+/// A file is marked as a guest when it is moved anywhere but into a subfolder, which includes sorting within its own job. So a
+/// guest is still at home in a folder that has the shoot's name, or in which the shoot has files that were never moved out.
+fn in_other_jobs(tree: &Tree, names: &BTreeSet<String>) -> Vec<Guest> {
+    let present = || {
+        let present = files(tree).filter(|(_, file)| file.presence != Presence::Removed);
+        present.map(|(key, file)| (path_of(key), file))
+    };
+    let homes: BTreeSet<&[u8]> =
+        present().filter(|(_, file)| !file.is_guest).map(|(path, file)| job_folder(path, file)).collect();
+    let is_home = |folder: &[u8]| names.iter().any(|name| is_named_after(folder, name));
+    let is_in_other_job = |path: &[u8]| {
+        // A loose file, such as one right in a year's folder, is in no job at all.
+        let mut jobs = ancestors(path).filter(|folder| !is_year_or_month(folder)).peekable();
+        jobs.peek().is_some() && !jobs.any(|folder| homes.contains(folder) || is_home(folder))
+    };
+    let guests = present().filter(|(path, file)| file.is_guest && is_in_other_job(path));
+    guests.map(|(path, file)| Guest { path: path.to_vec(), file: file.clone() }).collect()
+}
+
+/// The folder from which the file's name in its shoot starts, or else the one that it is in.
+fn job_folder<'a>(path: &'a [u8], file: &FileItem) -> &'a [u8] {
+    path.strip_suffix(file.name.as_slice()).and_then(|top| top.strip_suffix(b"/")).unwrap_or(parent(path))
+}
+
+/// Whether a folder is called as a shoot is: `Smith` and `2021-11-21 Smith` for "Smith", `2019/Wedding` for "2019 Wedding".
+pub(crate) fn is_named_after(folder: &[u8], shoot: &str) -> bool {
+    let letters =
+        |text: &[u8]| caseless(text).chars().filter(|letter| letter.is_alphanumeric()).collect::<String>();
+    let (name, shoot) = (letters(last_name(folder)), letters(shoot.as_bytes()));
+    let is_dated =
+        name.strip_suffix(&shoot).is_some_and(|date| date.bytes().all(|byte| byte.is_ascii_digit()));
+    !shoot.is_empty() && (is_dated || letters(folder) == shoot)
+}
+
+/// Whether a folder is a year or a month, which holds jobs and is not one itself.
+pub(crate) fn is_year_or_month(folder: &[u8]) -> bool {
+    let name = last_name(folder);
+    name.len() <= "2026-11".len() && name.iter().all(|byte| byte.is_ascii_digit() || b"-_ ".contains(byte))
+}
+
+#[cfg(test)]
+mod tests {
+    use safelight_proto::id::Hash;
+
+    use super::*;
+
+    fn file(name: &str, is_guest: bool, presence: Presence) -> Item {
+        Item::File(FileItem {
+            bytes: 1,
+            head: [0; 16],
+            hash: Hash::of(name.as_bytes()),
+            modified_ns: 0,
+            rights: None,
+            shoot: "Smith".into(),
+            name: name.into(),
+            presence,
+            is_guest,
+            lineage: Vec::new(),
+            tags: Default::default(),
+            doubt: None,
+            other: None,
+            changed_ns: None,
+            saved_in: 0,
+        })
+    }
+
+    #[test]
+    fn only_a_guest_outside_the_shoots_own_folders_is_in_another_job() {
+        let records = [
+            ("Clients/wedding/Raw/1.NEF", file("Raw/1.NEF", false, Presence::There)),
+            ("Clients/wedding/Selects/2.NEF", file("Raw/2.NEF", true, Presence::There)),
+            ("2026/2026-06-13 Smith/3.NEF", file("3.NEF", true, Presence::There)),
+            ("2026/4.NEF", file("4.NEF", true, Presence::There)),
+            ("Clients/Jones/5.NEF", file("5.NEF", true, Presence::There)),
+            ("Clients/Jones/6.NEF", file("6.NEF", true, Presence::Missing)),
+            ("Clients/Jones/7.NEF", file("7.NEF", true, Presence::Removed)),
+        ];
+        let tree: Tree = records.into_iter().map(|(path, item)| (path.into(), item)).collect();
+        let found = in_other_jobs(&tree, &["Smith".to_owned()].into());
+        let paths: Vec<_> = found.iter().map(|guest| String::from_utf8_lossy(&guest.path)).collect();
+        assert_eq!(paths, ["Clients/Jones/5.NEF", "Clients/Jones/6.NEF"]);
+    }
+}
