@@ -24,6 +24,7 @@ use entries::Entries;
 use index::Index;
 
 mod archived;
+mod change;
 mod concurrent;
 mod cut_off;
 mod drill;
@@ -40,6 +41,7 @@ mod sites;
 mod trash;
 mod view;
 
+pub use change::{Change, Merged};
 pub use drill::*;
 pub use erased::receipt;
 pub use lineage::*;
@@ -82,44 +84,6 @@ impl Entry {
     }
 }
 
-/// The outcome of merging a record.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Merged {
-    /// Accepted, and now in effect.
-    New,
-    /// In effect already.
-    Known,
-    /// A later record of its key stands.
-    Stale,
-    /// Its author may not say it by what is known so far; it is kept aside.
-    Waiting,
-    /// Nobody but the authority may ever say it.
-    Refused(&'static str),
-    /// Its author was removed, and nobody has adopted it. It is not kept.
-    Void,
-}
-
-/// The changes of a merge, to be made durable before any peer is told.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub struct Change {
-    /// Records that stand now.
-    pub added: Vec<Record>,
-    /// Records that stand no more.
-    pub superseded: Vec<RecordId>,
-    /// Records that stood until now, and do so no more because their author was removed or cut off.
-    pub fallen: Vec<Entry>,
-    /// Whose words count has changed: any record may stand now, or stand no more.
-    pub members: bool,
-}
-
-impl Change {
-    /// A record is let go; what this very change brought is as if it had never come.
-    fn drop(&mut self, entry: &Entry) {
-        self.added.retain(|added| added.id != entry.id);
-        self.superseded.push(entry.id);
-    }
-}
-
 #[derive(Debug, Clone)]
 pub struct Manifest {
     members: Members,
@@ -130,6 +94,8 @@ pub struct Manifest {
     resting: Entries,
     waiting: BTreeMap<RecordId, Record>,
     waiting_bytes: usize,
+    /// Vaults whose admission by a removed studio was seen since the start, with their sites. See [`Self::cut_off`].
+    void_admissions: BTreeMap<NodeId, String>,
     lineages: Lineages,
     tombstones: erased::Tombstones,
     version: u64,
@@ -146,6 +112,7 @@ impl Manifest {
             resting: Entries::default(),
             waiting: BTreeMap::new(),
             waiting_bytes: 0,
+            void_admissions: BTreeMap::new(),
             lineages: Lineages::default(),
             tombstones: Default::default(),
             version: 0,
@@ -230,7 +197,10 @@ impl Manifest {
         match self.members.may(&record.id, &record.author, &record.body) {
             Permission::Yes => {}
             Permission::No(reason) => return Merged::Refused(reason),
-            Permission::Void => return Merged::Void,
+            Permission::Void => {
+                self.note_void(&record.body);
+                return Merged::Void;
+            }
             Permission::Unknown => {
                 let rests = self.resting.get(&key).is_some_and(|resting| resting.id == record.id);
                 let fits = self.waiting_bytes + record.bytes.len() <= WAITING_BYTES;
@@ -326,6 +296,7 @@ impl Manifest {
                 }
             }
         } else {
+            self.note_void(&entry.body);
             change.drop(&entry);
         }
         change.members |= bears;

@@ -157,3 +157,29 @@ fn a_vault_gets_in_by_a_studio_that_nobody_else_heard_of_unless_that_was_removed
         assert_eq!(world.node(1).manifest().members().get(&id(4)).is_some(), !was_removed);
     }
 }
+
+#[test]
+fn a_vault_that_never_calls_is_named_if_any_member_saw_its_admission() {
+    let admission = Record::sign(library(), Hlc(2), admit(4), &key(5));
+    for is_seen_before_the_removal in [true, false] {
+        let mut world = with_second_studio();
+        world.tell(2, announce("friend"));
+        world.part_from_all(5);
+        world.part_from_all(2);
+        if is_seen_before_the_removal {
+            world.tell(2, Event::Told(vec![admission.bytes.to_vec()]));
+        }
+        world.tell(1, remove(5, true));
+        world.meet(1, 2);
+        world.pass(30_000);
+        if !is_seen_before_the_removal {
+            world.tell(2, Event::Told(vec![admission.bytes.to_vec()]));
+            world.pass(2_000);
+        }
+        world.restart(1);
+        world.restart(2);
+        assert_eq!(world.node(1).manifest().cut_off(), [(id(4), "attic")].into());
+        world.tell(1, remove(4, false));
+        assert!(world.node(1).manifest().cut_off().is_empty());
+    }
+}

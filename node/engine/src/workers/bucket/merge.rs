@@ -8,6 +8,7 @@ use safelight_bucket::s3::Listed;
 use safelight_bucket::{BucketError, Result, Stray, records};
 use safelight_common::{Reporter, blocking};
 use safelight_core::event::Event;
+use safelight_core::members::Permission;
 use safelight_core::node::Node;
 use safelight_proto::id::{Hash, RollId};
 use safelight_proto::journal::is_journal;
@@ -68,6 +69,18 @@ async fn merge_records(engine: &Engine, tended: &Tended, batches: &[Listed]) -> 
     for chunk in standing.chunks(RECORDS_AT_ONCE) {
         take_in(tender, chunk.to_vec()).await?;
         take_in(engine, chunk.to_vec()).await?;
+    }
+    // A removed studio's admissions do not count, but may be the only trace of a vault that has work.
+    let admissions: Vec<Record> =
+        rest.iter().filter(|record| matches!(record.body, Body::Admit(_))).cloned().collect();
+    if !admissions.is_empty() {
+        let void = tender.core.ask(move |node| {
+            let members = node.manifest().members();
+            let is_void =
+                |record: &Record| members.may(&record.id, &record.author, &record.body) == Permission::Void;
+            admissions.into_iter().filter(is_void).collect()
+        });
+        take_in(tender, void.await?).await?;
     }
     read.opened.into_iter().for_each(|batch| tended.bucket.settle_batch(batch));
     let roll = |record: Record| if let Body::Roll(roll) = record.body { Some(*roll) } else { None };
