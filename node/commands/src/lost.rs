@@ -18,6 +18,7 @@ use crate::action::Action;
 use crate::app::App;
 use crate::overview::document::StatusDoc;
 use crate::overview::nodes::{NodeDoc, NodeState};
+use crate::overview::orphans;
 use crate::status::{Shoots, snapshot};
 use crate::takeover::others::recall_stale;
 
@@ -33,6 +34,16 @@ impl Action for DeclareLost {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<LostDoc>, Failure> {
         studio_only(&app.engine, "give up another computer")?;
+        if let LostSubject::Node(name) = &self.what
+            && orphans::give_up(&app.engine, name).await?
+        {
+            reporter.notice(notice!(
+                "The bucket {} is given up. Nothing in it was deleted.",
+                public(&plain(name))
+            ));
+            let verdict = snapshot(app, Shoots::All).await?.verdict;
+            return Ok(Outcome::done(LostDoc { lost: Vec::new(), verdict }));
+        }
         let mut found = app.engine.core.ask(move |node| meant(node, &self.what)).await??;
         // A new studio often stands at the place that burned.
         found.retain(|node| *node != app.engine.me);

@@ -312,3 +312,17 @@ fn document(
         write_requests: usage.writes,
     }
 }
+
+/// Says how to add again, or give up, a bucket that no computer is expected to read.
+pub fn unread(node: &Node, volume: &VolumeId) -> Option<Notice> {
+    let (host, info) = node.manifest().volume(volume)?;
+    let name = node.name_of(&host);
+    Some(notice!(
+        "bucket-unread",
+        "The bucket {} may hold your latest work, and no computer is reading it. Add it again to get that work back: {}. If \
+         the bucket is gone for good, give it up: {}",
+        public(&plain(&name)),
+        Step::TakeBucket { address: info.bucket.as_ref()?.address.clone() },
+        Step::LostNode { node: name.clone() }
+    ))
+}

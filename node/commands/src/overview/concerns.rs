@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::evidence::Gathered;
 use super::local::Local;
 use super::volumes::drive_name;
-use super::{elsewhere, members, transfers, warnings};
+use super::{buckets, elsewhere, members, transfers, warnings};
 
 pub const SHOOTS: &str = "shoots";
 pub const BACKLOG: &str = "not-backed-up";
@@ -99,6 +99,10 @@ fn document(concern: &Concern) -> ConcernDoc {
         Cause::UnknownWorkInBucket(_) => {
             (WORK_IN_BUCKET, "a bucket holds work that your library does not have")
         }
+        Cause::UnreadBucket(_) | Cause::OrphanedBucket => (
+            "bucket-unread",
+            "a bucket that no computer looks after may hold work that your library does not have",
+        ),
         Cause::UnknownWorkOnCarrier(_) => {
             (WORK_ON_CARRIER, "a carried drive holds work that your library does not have")
         }
@@ -153,6 +157,8 @@ pub fn remedies(node: &Node, gathered: &Gathered, assessment: &Assessment) -> Ve
             Cause::DamagedFolder => all.extend(gathered.alarms.iter().map(|alarm| alarm.advice())),
             Cause::BacklogElsewhere(studio) => all.push(elsewhere::backlog_of(node, &studio).warning()),
             Cause::UnknownWorkOnCarrier(volume) => all.push(transfers::unknown_cargo(node, &volume)),
+            Cause::UnreadBucket(volume) => all.extend(buckets::unread(node, &volume)),
+            Cause::OrphanedBucket => all.extend(gathered.orphaned_buckets.iter().cloned()),
             Cause::CutOffVault(vault) => all.push(members::cut_off(node, &vault)),
             Cause::UnreadDrive(volume) => all.extend(gathered.unread_drives.get(&volume).map(|path| {
                 notice!(

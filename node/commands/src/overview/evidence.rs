@@ -15,6 +15,7 @@ use safelight_proto::id::VolumeId;
 use safelight_store::Store;
 
 use super::buckets::LiveBuckets;
+use super::orphans;
 use crate::app::App;
 use crate::guests::document::GuestsDoc;
 use crate::guests::evidence::guests_as_evidence;
@@ -28,6 +29,8 @@ pub struct Gathered {
     pub backlog: BacklogDoc,
     pub guests: GuestsDoc,
     pub buckets: LiveBuckets,
+    /// One warning for each bucket that left with a removed computer.
+    pub orphaned_buckets: Vec<Notice>,
     pub alarms: Vec<Alarm>,
     pub unreadable: Vec<Notice>,
     /// Why the journal cannot be written.
@@ -56,6 +59,7 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
     alarms.retain(|alarm| !alarm.is_accepted);
     let guests = GuestsDoc::of(&app.hosting).await;
     let buckets = LiveBuckets::of(engine).await;
+    let orphaned_buckets = orphans::warnings(engine).await?;
     // Damage to a setting shows when it is read, so this comes after everything that reads one.
     let unreadable = unreadable::all(app);
     let computer = Computer {
@@ -71,6 +75,7 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
         history,
         unread_drives: unread_drives.keys().copied().collect(),
         unknown_bucket_bytes: buckets.unknown_bytes(),
+        has_orphaned_bucket: !orphaned_buckets.is_empty(),
         guests: guests_as_evidence(engine, &app.hosting, &guests).await?,
     };
     Ok(Gathered {
@@ -79,6 +84,7 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
         backlog,
         guests,
         buckets,
+        orphaned_buckets,
         alarms,
         unreadable,
         history_problem,

@@ -17,7 +17,6 @@ use super::evidence::Gathered;
 use super::leavers::Leavers;
 use super::local::Local;
 use super::nodes::assessed_nodes;
-use super::orphans;
 use super::transfers::{carriers, carriers_under_way, closed_hours, offers, pauses, transfers};
 use super::volumes::volumes;
 use super::{certificates, concerns, elsewhere, links, members, moves, shoot, silence, versions, warnings};
@@ -128,7 +127,6 @@ pub fn status(
     all_warnings.extend(pauses(node));
     all_warnings.extend(closed_hours(node, &transfers));
     all_warnings.extend(buckets.iter().filter_map(BucketDoc::trouble));
-    all_warnings.extend(orphans::warnings(&engine.store, &buckets));
     all_warnings.extend(gathered.buckets.ignored_parts(&buckets));
     all_warnings.extend(warnings::unconfirmed(engine, &nodes, &buckets));
     all_warnings.extend(warnings::gone_for_good(&nodes, &silent, &documents));

@@ -6,17 +6,14 @@ use safelight_common::units::plain;
 use safelight_common::{Failure, Notice, Step, notice, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
+use safelight_engine::names::normal_name;
 use safelight_library::store::with_store;
 use safelight_proto::id::NodeId;
-use safelight_store::Store;
 use serde::{Deserialize, Serialize};
 
-use super::buckets::BucketDoc;
 use crate::withdrawn::change_document;
 
 const KEY: &str = "orphaned-buckets";
-/// The reminder ends after 30 days, since the owner may not want the bucket back.
-const SHOWN_MS: u64 = 30 * 24 * 3600 * 1000;
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 struct Orphan {
@@ -24,6 +21,7 @@ struct Orphan {
     address: String,
     /// Ids of the nodes that had run it. The record of an earlier one may count again, though it runs no more.
     former_nodes: Vec<String>,
+    /// Earlier versions need it to read the document.
     since_ms: u64,
 }
 
@@ -57,23 +55,48 @@ fn orphans_of(node: &Node, tender: &NodeId) -> Vec<Orphan> {
     orphans.collect()
 }
 
-/// One warning for each that is not among the library's `buckets` again.
-pub(crate) fn warnings(store: &Store, buckets: &[BucketDoc]) -> Vec<Notice> {
-    let is_back = |orphan: &Orphan| {
-        buckets
-            .iter()
-            .any(|bucket| bucket.address == orphan.address && !orphan.former_nodes.contains(&bucket.node))
-    };
-    let mut orphans: Vec<Orphan> = store.document(KEY);
-    orphans.retain(|orphan| wall_millis().saturating_sub(orphan.since_ms) < SHOWN_MS && !is_back(orphan));
+/// The orphans that have not been added again.
+async fn current(engine: &Engine) -> Result<Vec<Orphan>, Failure> {
+    let mut orphans: Vec<Orphan> = engine.store.document(KEY);
+    if orphans.is_empty() {
+        return Ok(orphans);
+    }
+    let asked = engine.core.ask(move |node| {
+        let is_back = |orphan: &Orphan| {
+            node.manifest().each_volume().any(|(host, info)| {
+                info.bucket.as_ref().is_some_and(|bucket| bucket.address == orphan.address)
+                    && !orphan.former_nodes.contains(&host.to_string())
+            })
+        };
+        orphans.retain(|orphan| !is_back(orphan));
+        orphans
+    });
+    Ok(asked.await?)
+}
+
+/// Forgets the orphans with this name, because their owner gives them up. Returns whether there were any.
+pub(crate) async fn give_up(engine: &Engine, name: &str) -> Result<bool, Failure> {
+    let mut named = current(engine).await?;
+    named.retain(|orphan| normal_name(&orphan.name) == normal_name(name));
+    if named.is_empty() {
+        return Ok(false);
+    }
+    let change = move |all: &mut Vec<Orphan>| all.retain(|orphan| !named.contains(orphan));
+    with_store(engine, move |store| change_document(store, KEY, change)).await?;
+    Ok(true)
+}
+
+/// One warning for each orphan that was neither added again nor given up.
+pub(crate) async fn warnings(engine: &Engine) -> Result<Vec<Notice>, Failure> {
     let warning = |Orphan { name, address, .. }| {
         notice!(
             "bucket-orphaned",
             "The computer that looked after the bucket {} was removed. The bucket may hold work that is nowhere else, so do not \
-             delete it. Add it again: {}",
+             delete it. Add it again: {}. If it is gone for good, give it up: {}",
             public(&plain(&name)),
-            Step::TakeBucket { address }
+            Step::TakeBucket { address },
+            Step::LostNode { node: name.clone() }
         )
     };
-    orphans.into_iter().map(warning).collect()
+    Ok(current(engine).await?.into_iter().map(warning).collect())
 }

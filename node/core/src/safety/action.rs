@@ -148,6 +148,8 @@ impl Concern {
             | Cause::DamagedFolder
             | Cause::UnreadDrive(_)
             | Cause::UnknownWorkInBucket(_)
+            | Cause::UnreadBucket(_)
+            | Cause::OrphanedBucket
             | Cause::UnknownWorkOnCarrier(_)
             | Cause::CutOffVault(_)
             | Cause::HistoryUnwritable => rests_on_other_copies,

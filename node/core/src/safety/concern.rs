@@ -106,6 +106,10 @@ pub enum Cause {
     /// A drive came from another computer, and has not been searched for unknown work yet.
     UnreadDrive(VolumeId),
     UnknownWorkInBucket(VolumeId),
+    /// No computer is expected to read this bucket again, so nobody knows what was last written there.
+    UnreadBucket(VolumeId),
+    /// A bucket left the library with the removed computer that hosted it, and was neither added again nor given up.
+    OrphanedBucket,
     UnknownWorkOnCarrier(VolumeId),
     /// A vault was admitted only by a studio that has been removed.
     CutOffVault(NodeId),

@@ -38,6 +38,8 @@ pub struct Computer {
     pub unread_drives: BTreeSet<VolumeId>,
     /// Bytes of unknown work in the buckets that this computer hosts, by their nodes. These figures are newer than the records.
     pub unknown_bucket_bytes: BTreeMap<NodeId, u64>,
+    /// See [`Cause::OrphanedBucket`]. The records of such a bucket are void, so only the studio that removed its host knows of it.
+    pub has_orphaned_bucket: bool,
     pub guests: Vec<Guest>,
 }
 
@@ -60,6 +62,7 @@ impl Computer {
             },
             unread_drives: BTreeSet::new(),
             unknown_bucket_bytes: BTreeMap::new(),
+            has_orphaned_bucket: false,
             guests: Vec::new(),
         }
     }

@@ -65,6 +65,7 @@ pub fn assess(node: &Node, evidence: &Evidence) -> Assessment {
         history,
         unread_drives,
         unknown_bucket_bytes: _,
+        has_orphaned_bucket: _,
         folders: _,
         guests: _,
     } = evidence.computer;
@@ -129,7 +130,9 @@ fn unknown_work(node: &Node, computer: &Computer) -> Vec<Concern> {
             causes.push(Cause::UnknownWorkOnCarrier(volume));
         }
     }
+    causes.extend(computer.has_orphaned_bucket.then_some(Cause::OrphanedBucket));
     if node.belongs() {
+        causes.extend(node.unread_buckets().map(Cause::UnreadBucket));
         causes.extend(manifest.cut_off().into_keys().map(Cause::CutOffVault));
     }
     causes.into_iter().map(|cause| cause.is(Severity::AtRisk)).collect()

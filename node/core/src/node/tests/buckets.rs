@@ -257,3 +257,35 @@ fn a_tender_and_its_bucket_free_nothing_until_they_have_heard_from_another_compu
     world.pass(10 * SECOND);
     assert_eq!(has_heard(&world), [true; 2]);
 }
+
+fn unread(world: &World, n: u8) -> Vec<VolumeId> {
+    world.node(n).unread_buckets().collect()
+}
+
+fn declare_lost(world: &mut World, n: u8) {
+    world.tell(HEIR, Event::Say(vec![Body::Lost(Lost { node: id(n), lost: true })]));
+}
+
+#[test]
+fn a_bucket_is_unread_after_a_recovery_until_it_is_taken_over() {
+    let (mut world, _) = with_bucket(true);
+    switch_off(&mut world, TENDER);
+    switch_off(&mut world, BUCKET);
+    admit(&mut world, HEIR, Role::Studio, "home");
+    assert_eq!(unread(&world, HEIR), [volume(4)]);
+    take_over(&mut world);
+    assert_eq!(unread(&world, HEIR), []);
+}
+
+#[test]
+fn a_bucket_is_unread_once_its_tender_is_lost_and_until_it_is_given_up() {
+    let (mut world, _) = with_heir();
+    switch_off(&mut world, TENDER);
+    switch_off(&mut world, BUCKET);
+    minutes(&mut world, 30);
+    assert_eq!(unread(&world, HEIR), [], "a closed laptop is no alarm");
+    declare_lost(&mut world, TENDER);
+    assert_eq!(unread(&world, HEIR), [volume(4)]);
+    declare_lost(&mut world, BUCKET);
+    assert_eq!(unread(&world, HEIR), []);
+}

@@ -56,6 +56,22 @@ impl State {
         open.any(|(node, ..)| node != *gone && self.is_near(&node))
     }
 
+    /// The buckets that may hold work which this node will never hear of, because no computer is expected to read them again.
+    /// A tender that is merely off for a while does not count, and neither does a bucket that the owner has given up.
+    pub fn unread_buckets(&self) -> impl Iterator<Item = VolumeId> {
+        let manifest = self.manifest();
+        manifest.each_volume().filter_map(move |(host, info)| {
+            let tender = info.bucket.as_ref()?.tender;
+            if self.is_near(&host) || manifest.is_lost(&host) || self.drive_has_left(&info.volume) {
+                return None;
+            }
+            // After a recovery, neither has ever answered this node.
+            let is_unheard = !self.has_answered(&host) && !self.has_answered(&tender);
+            let is_tender_gone = manifest.members().get(&tender).is_none() || manifest.is_lost(&tender);
+            (is_unheard || is_tender_gone || !self.is_within(self.grace(), &host)).then_some(info.volume)
+        })
+    }
+
     /// The rolls that cannot be rebuilt from what `volume` has proven to hold.
     pub fn rolls_lacking_on(&self, volume: &VolumeId) -> impl Iterator<Item = RollId> {
         let manifest = self.manifest();
