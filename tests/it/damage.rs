@@ -98,3 +98,41 @@ fn what_is_damaged_counts_no_longer_though_the_drive_takes_no_writes() {
     assert!(verified["bad"][0].is_object() || was_closed, "{verified}");
     assert_ne!(cluster.status("studio")["verdict"], "safe");
 }
+
+#[cfg(unix)]
+#[test]
+fn shards_without_read_permission_stop_counting_until_it_is_given_back() {
+    use crate::support::folders::{chmod, run_unprivileged, text};
+    use crate::support::photos::handful;
+
+    let mut cluster = Cluster::easily_safe();
+    let card = cluster.place("card");
+    let went = handful(&card, 75);
+    cluster.ingest("studio", &card, SHOOT);
+    let volume = cluster.volume("studio", "hdd");
+    let shards = disk::shards(&volume);
+    let names_the_cause = |cluster: &Cluster, cause: &str| {
+        cluster.until("studio", cause, |status| crate::support::warns(status, cause));
+        assert!(text(cluster, &words!["volumes"]).contains(cause));
+    };
+
+    let node = run_unprivileged(&mut cluster);
+    shards.iter().for_each(|shard| chmod(shard, 0));
+    let failed =
+        cluster.ask("studio", &words!["restore", SHOOT, "--to", cluster.place("none"), "--timeout", "1s"]);
+    assert_ne!(failed.code, Some(0), "{failed:#?}");
+    assert_ne!(cluster.status("studio")["verdict"], "safe");
+    drop(node);
+
+    // The cause is still known after a restart, and the shards count again even while nothing can be written.
+    let drafts = volume.join("safelight/drafts");
+    chmod(&drafts, 0o500);
+    let _node = run_unprivileged(&mut cluster);
+    names_the_cause(&cluster, "permission to read");
+    assert_ne!(cluster.status("studio")["verdict"], "safe");
+    shards.iter().for_each(|shard| chmod(shard, 0o600));
+    cluster.until("studio", "it is safe again", |status| status["verdict"] == "safe");
+    names_the_cause(&cluster, "permission to write");
+    assert_same(&went, &cluster.restore_all("studio", "back", &[]).join(SHOOT));
+    chmod(&drafts, 0o700);
+}

@@ -141,7 +141,6 @@ fn is_green_only_after_repair(damage: fn(&Path)) {
         let sound = fs::read(largest).expect("readable");
         let is_repaired = || fs::read(largest).is_ok_and(|now| now == sound);
         damage(largest);
-        std::thread::sleep(Timing::QUICK.drive_freshness);
         assert!(!may_format() || is_repaired(), "{node}");
         eventually(|| {
             if is_repaired() && may_format() { Ok(()) } else { Err(format!("{node} is not repaired")) }

@@ -77,6 +77,11 @@ impl BucketError {
         matches!(self, Self::ObjectMissing | Self::ObjectDamaged)
     }
 
+    /// Whether the provider declined the request, so that repeating it does not help.
+    pub(crate) fn is_refusal(&self) -> bool {
+        matches!(self, Self::Denied { .. } | Self::Refused { .. })
+    }
+
     /// Whether it proves that the bucket brings no photos back. After any other error they may well be there.
     pub fn is_total_loss(&self) -> bool {
         matches!(self, Self::NoSuchBucket | Self::OtherLibrary | Self::ArchiveClass | Self::WrongBytes)

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use safelight_common::{CardContents, Failure, NodeError, Signal, blocking, catch_panic, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::tasks::{Job, Next, Worker};
-use safelight_engine::workers::housekeeping;
+use safelight_engine::workers::{drives, housekeeping};
 use safelight_library::StoredCard;
 use safelight_library::ingest::card::{files_of, judge};
 use safelight_platform::fs::reserve::LAST_RESERVE;
@@ -134,7 +134,9 @@ async fn cards(app: &Arc<App>, now: u64) -> Result<Vec<Card>, Failure> {
         };
         // Only complete cards are waited for.
         let contents = CardContents { places, is_complete: true, suspects: card.suspects };
-        judged.insert(card.number, judge(&app.library, contents).await?.may_format());
+        // A card is judged again and again until its message arrives, which must not list a bucket each time.
+        let verdict = drives::asked_at(card.taken_in, judge(&app.library, contents)).await?;
+        judged.insert(card.number, verdict.may_format());
     }
     Ok(app.notifier.settle_cards(&judged, now))
 }

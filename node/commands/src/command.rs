@@ -47,7 +47,7 @@ macro_rules! commands {
                 app: &'a Arc<App>,
                 reporter: &'a Reporter,
             ) -> BoxFuture<'a, Result<Outcome<Document>, Failure>> {
-                Box::pin(self.dispatch(app, reporter))
+                Box::pin(drives::asked_at(safelight_common::wall_millis(), self.dispatch(app, reporter)))
             }
 
             async fn dispatch(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<Document>, Failure> {

@@ -60,13 +60,13 @@ delays! {
 
     /// Drives and the data folder's disk are checked. Often enough that the page cache answers, and a drive can sleep.
     drive_check: Period = period(secs(5), secs(60)), period(secs(1), secs(60));
-    /// A check of a drive is fresh enough for a verdict for so long.
+    /// A check of a drive is reused for a status for so long, but never for a clearance.
     drive_freshness: Duration = secs(2), secs(1);
-    /// A dead drive is tried again.
+    /// A dead drive, or a shard whose read failed, is tried again.
     dead_drive_retry: Duration = secs(60), secs(5);
     /// A node that starts waits so long to hear whether another has its drives in use.
     drive_claim: Duration = secs(15), secs(6);
-    /// A listing of a bucket is fresh enough for a card for so long.
+    /// A listing of a bucket is reused for so long while the same question is repeated.
     bucket_freshness: Duration = secs(60), secs(5);
     /// A bucket's node checks its own state. That costs no request.
     bucket_check: Period = period(secs(2), secs(20)), period(millis(500), secs(2));

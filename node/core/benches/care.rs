@@ -93,6 +93,7 @@ impl Library {
             bucket: None,
             waits: 0,
             has_strays: false,
+            fault: None,
             carried_to: None,
         };
         self.say(node, Body::from(info))

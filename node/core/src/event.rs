@@ -141,6 +141,9 @@ pub enum Event {
     },
     /// A shard was found bad or missing. What is left of it is moved aside once this is durable, if that can be.
     ShardBad { volume: VolumeId, hash: Hash },
+    /// Shards could not be read, although their files are there and may be sound. They stop counting and are wanted again, but their
+    /// files stay. Each counts again after [`Event::Brought`] or [`Event::Pulled`].
+    ShardsUnreadable { volume: VolumeId, hashes: Vec<Hash> },
 }
 
 impl Remake {

@@ -4,6 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use safelight_common::Notice;
+use safelight_platform::fs::direct::is_fault_of_medium;
 use safelight_proto::id::{Hash, LibraryId, VolumeId};
 
 use crate::groups::Groups;
@@ -109,8 +110,8 @@ pub enum Unavailable {
     /// The file system cannot be written.
     #[error("{0} is read-only")]
     ReadOnly(PathBuf),
-    /// No right to write there.
-    #[error("{0} cannot be written by this user")]
+    /// No permission to read or write there.
+    #[error("{0} cannot be read or written by this user")]
     Denied(PathBuf),
     /// Another volume's marker is there.
     #[error("another drive seems to be mounted at {path}: it is {found}, not {expected}")]
@@ -211,6 +212,31 @@ impl DriveError {
     /// Whether there was no room.
     pub fn is_full(&self) -> bool {
         matches!(self, Self::Full { .. } | Self::DiskFull(_))
+    }
+
+    /// Whether the user that runs Safelight lacks permission.
+    pub fn is_denied(&self) -> bool {
+        match self {
+            Self::Io { source, .. } => source.kind() == io::ErrorKind::PermissionDenied,
+            Self::Unavailable(Unavailable::Denied(_)) => true,
+            _ => false,
+        }
+    }
+
+    /// Whether a read showed that the shard's bytes are wrong, missing or on a bad sector.
+    pub fn is_damage(&self) -> bool {
+        match self {
+            Self::Io { source, .. } => is_fault_of_medium(source),
+            Self::Damaged(_) => true,
+            _ => false,
+        }
+    }
+
+    /// Whether a read failed without showing that anything is wrong with the shard's bytes. A full or read-only disk fails a read
+    /// that has to rebuild the outboard first.
+    pub fn is_failed_read(&self) -> bool {
+        matches!(self, Self::Io { .. } | Self::DiskFull(_) | Self::Unavailable(Unavailable::ReadOnly(_)))
+            && !self.is_damage()
     }
 
     /// Sorts an I/O error at `path`: a full disk, an unavailable volume, or a fault of that file.

@@ -21,6 +21,7 @@ pub use crate::folder::failing::DriveAnswer;
 pub use crate::folder::read::ShardReader;
 pub use crate::folder::receive::Received;
 pub use crate::folder::uncounted::Uncounted;
+pub use crate::folder::unreadable::Unreadable;
 pub use crate::folder::volume::{FsVolume, VolumeSpec};
 pub use crate::groups::{GROUP, Groups};
 

@@ -73,6 +73,8 @@ pub struct Engine {
     pub(crate) probes: Probes,
     /// The peers whose last check of this depth failed.
     pub(crate) doubts: Mutex<BTreeMap<(NodeId, Depth), Doubt>>,
+    /// When the last full check that each peer passed began, in milliseconds since 1970.
+    pub(crate) confirmed: Mutex<BTreeMap<NodeId, u64>>,
     /// Whether this computer has files that the library lacks. Known only while it is being retired.
     pub(crate) has_backlog: Mutex<Option<bool>>,
     /// `None` until the library has counted. So long the node record keeps what it said before the start.

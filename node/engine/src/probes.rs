@@ -37,37 +37,78 @@ pub(crate) enum Doubt {
 /// A survey of a bucket that a card asked for.
 #[derive(Clone, Copy)]
 pub(crate) struct CardSurvey {
+    pub begun: std::time::Instant,
     /// By the wall clock, which also runs while the computer sleeps.
     pub ended_ms: u64,
     /// No shard was missing.
     pub was_complete: bool,
 }
 
+/// A check that has run for so long is shared even with callers who came after its start. Otherwise a drive whose listing takes
+/// longer than a request may last could never be confirmed.
+const SLOW_CHECK: Duration = Duration::from_secs(20);
+
 #[derive(Default)]
 pub(crate) struct Probes(Mutex<BTreeMap<Target, Probe>>);
 
 #[derive(Clone)]
 struct Probe {
+    /// Counts the checks of one target.
+    number: u64,
     begun: Instant,
     ended: CancellationToken,
+    is_expired: bool,
 }
 
 impl Probes {
-    /// Starts `check`, unless another of this target is fresh or under way, and waits for it. The timeout counts from the start
+    /// Starts `check`, unless another of this target is recent or under way, and waits for it. The timeout counts from the start
     /// of the check, so a target that hangs does not delay every caller anew. Returns whether it has ended.
     pub(crate) async fn run(&self, target: Target, timeout: Duration, check: BoxFuture<'static, ()>) -> bool {
-        let probe = self.join_or_start(target, check);
+        let is_recent = |probe: &Probe| probe.begun.elapsed() < timing().drive_freshness;
+        let probe = self.join_or_start(target, is_recent, check);
         timeout_at(probe.begun + timeout, probe.ended.cancelled()).await.is_ok()
     }
 
-    fn join_or_start(&self, target: Target, check: BoxFuture<'static, ()>) -> Probe {
+    /// Like [`Self::run`], but waits for a check that begins after this call. Callers who arrive during one check share the next.
+    pub(crate) async fn run_anew(
+        &self,
+        target: Target,
+        timeout: Duration,
+        check: BoxFuture<'static, ()>,
+    ) -> bool {
+        let earlier = self.0.lock().get(&target).cloned();
+        if let Some(earlier) = &earlier {
+            let _ = timeout_at(earlier.begun + SLOW_CHECK, earlier.ended.cancelled()).await;
+        }
+        // Compared by identity: a coarse clock can give two checks the same start.
+        let is_later = |probe: &Probe| earlier.as_ref().is_none_or(|earlier| earlier.number != probe.number);
+        let probe = self.join_or_start(target, is_later, check);
+        tokio::time::timeout(timeout, probe.ended.cancelled()).await.is_ok()
+    }
+
+    /// Makes the next caller start a new check, unless one is under way.
+    pub(crate) fn expire(&self, target: Target) {
+        if let Some(probe) = self.0.lock().get_mut(&target) {
+            probe.is_expired = true;
+        }
+    }
+
+    fn join_or_start(
+        &self,
+        target: Target,
+        is_usable: impl Fn(&Probe) -> bool,
+        check: BoxFuture<'static, ()>,
+    ) -> Probe {
         let mut probes = self.0.lock();
-        let is_usable =
-            |probe: &&Probe| !probe.ended.is_cancelled() || probe.begun.elapsed() < timing().drive_freshness;
-        if let Some(probe) = probes.get(&target).filter(is_usable) {
+        let last = probes.get(&target);
+        if let Some(probe) =
+            last.filter(|probe| !probe.ended.is_cancelled() || !probe.is_expired && is_usable(probe))
+        {
             return probe.clone();
         }
-        let probe = Probe { begun: Instant::now(), ended: CancellationToken::new() };
+        let number = last.map_or(0, |probe| probe.number + 1);
+        let probe =
+            Probe { number, begun: Instant::now(), ended: CancellationToken::new(), is_expired: false };
         let ending = probe.ended.clone().drop_guard();
         tokio::spawn(async move {
             check.await;
@@ -98,5 +139,23 @@ mod tests {
         assert_eq!(waited(20, 30).await, 18, "a patient one gets its result");
         assert_eq!(waited(1, 30).await, 1, "which is stale afterwards");
         assert_eq!(waited(1, 30).await, 0, "a fresh one is used");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_clearance_waits_for_a_check_that_begins_after_it_was_asked_for() {
+        let probes = Probes::default();
+        let start = Instant::now();
+        // Returns the second at which the caller has its result.
+        let answered = async |asks_at, takes| {
+            tokio::time::sleep_until(start + Duration::from_secs(asks_at)).await;
+            let check = Box::pin(tokio::time::sleep(Duration::from_secs(takes)));
+            let target = Target::Peer(NodeId([1; 32]), Depth::Files);
+            assert!(probes.run_anew(target, Duration::from_secs(100), check).await);
+            start.elapsed().as_secs()
+        };
+        assert_eq!(tokio::join!(answered(0, 4), answered(1, 4), answered(2, 4)), (4, 8, 8));
+        assert_eq!(answered(8, 1).await, 9);
+        assert_eq!(answered(9, 1).await, 10, "a result that is one second old is not used");
+        assert_eq!(tokio::join!(answered(10, 60), answered(40, 60)), (70, 70), "a slow check is shared");
     }
 }

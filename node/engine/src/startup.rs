@@ -123,6 +123,7 @@ impl Running {
             find_originals: Default::default(),
             probes: Default::default(),
             doubts: Default::default(),
+            confirmed: Default::default(),
             studio_report: None.into(),
             has_backlog: None.into(),
             headroom: Default::default(),

@@ -10,6 +10,7 @@ use safelight_common::{Notice, Step, notice};
 use safelight_core::node::{Node, VisibleDrives};
 use safelight_core::place::{Addition, Journey, Remedy, RollView, list};
 use safelight_engine::Engine;
+use safelight_proto::record::VolumeFault;
 use safelight_proto::vocabulary::Rule;
 
 /// The cheapest way to make `rolls` meet `rule`, with this computer's drives by the names that their owner knows.
@@ -130,10 +131,48 @@ pub fn advise(remedy: &Remedy) -> Notice {
              drive answers. Turn one on, or give it a drive with `{}` there.",
             Step::AddVolume.there()
         ),
+        Remedy::Fix { drive, fault } => explain_fault(drive, *fault),
         Remedy::Carry(journeys) => {
             journeys.iter().map(journey).reduce(|all, next| notice!("{}; {}", all, next)).unwrap_or_default()
         }
     }
+}
+
+/// Says why a drive cannot be used in full, and how to fix that.
+pub fn explain_fault(drive: &str, fault: VolumeFault) -> Notice {
+    const GRANT: &str = "On that computer, give the user that runs Safelight read and write access to the drive's \
+                         Safelight folder and everything in it.";
+    let drive = public(&drive);
+    let text = match fault {
+        VolumeFault::AccessDenied => {
+            notice!(
+                "drive-denied",
+                "Safelight does not have permission to open {}. {}",
+                drive,
+                public(&GRANT)
+            )
+        }
+        VolumeFault::WriteDenied => {
+            notice!(
+                "drive-denied",
+                "Safelight does not have permission to write to {}. {}",
+                drive,
+                public(&GRANT)
+            )
+        }
+        VolumeFault::ReadDenied => notice!(
+            "pieces-unreadable",
+            "Safelight does not have permission to read some of the backup on {}. {}",
+            drive,
+            public(&GRANT)
+        ),
+        VolumeFault::ReadFailed => notice!(
+            "pieces-unreadable",
+            "Some of the backup on {} cannot be read. Check that drive, and close other programs that use it.",
+            drive
+        ),
+    };
+    text.offering(Step::Volumes)
 }
 
 fn drive(addition: &Addition) -> String {

@@ -16,6 +16,9 @@ pub fn volumes(global: &GlobalArgs) -> Result<Shown, Failure> {
 
 pub(super) fn page(document: &VolumesDoc) -> String {
     let mut text = volumes_table(&document.volumes);
+    for problem in document.volumes.iter().filter_map(|volume| volume.problem.as_ref()) {
+        text += &format!("\n{}\n", plain(problem));
+    }
     let surplus: u64 = document.volumes.iter().filter_map(|volume| volume.surplus_bytes).sum();
     if surplus > 0 {
         let size = bytes(surplus);
@@ -47,6 +50,9 @@ pub(super) fn page(document: &VolumesDoc) -> String {
 pub(super) fn volumes_table(volumes: &[VolumeDoc]) -> String {
     let row = |volume: &VolumeDoc| {
         let state = match volume.state {
+            VolumeState::Ok | VolumeState::Full | VolumeState::Unavailable if volume.problem.is_some() => {
+                "UNREADABLE"
+            }
             VolumeState::Ok => "ok",
             VolumeState::Full => "FULL",
             VolumeState::ReadOnly => "READ-ONLY",

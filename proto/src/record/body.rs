@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::adoption::Adopt;
 use super::node::NodeInfo;
-use super::{BucketInfo, Hlc, Tombstone, Trash};
+use super::{BucketInfo, Hlc, Tombstone, Trash, VolumeFault};
 use crate::id::{CodingId, Hash, NodeId, RecordId, RollId, ShootId, VolumeId};
 use crate::vocabulary::{Media, Role, Rule, Site};
 
@@ -115,6 +115,7 @@ pub struct VolumeInfo {
     pub carried_to: Option<Site>,
     /// Set if it is a storage bucket.
     pub bucket: Option<BucketInfo>,
+    pub fault: Option<VolumeFault>,
 }
 
 impl From<NodeInfo> for Body {

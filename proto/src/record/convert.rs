@@ -171,6 +171,7 @@ fn volume_to_schema(b: &VolumeInfo) -> schema::Volume {
         waits: b.waits,
         has_strays: b.has_strays,
         bucket: b.bucket.as_ref().map(bucket::to_schema),
+        fault: fault::to_schema(b.fault) as i32,
     }
 }
 
@@ -194,6 +195,7 @@ fn volume_from_schema(b: schema::Volume) -> Result<VolumeInfo> {
         waits: b.waits,
         has_strays: b.has_strays,
         bucket: b.bucket.map(bucket::from_schema).transpose()?,
+        fault: fault::from_schema(b.fault),
     })
 }
 

@@ -33,6 +33,7 @@ fn bodies() -> Vec<Body> {
         bucket: None,
         waits: 0,
         has_strays: false,
+        fault: None,
         carried_to: None,
     };
     vec![

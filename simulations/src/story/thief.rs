@@ -279,6 +279,7 @@ fn drives(node: &Node, site: &Site, dice: &mut Dice) -> Vec<Body> {
         bucket: None,
         waits: 0,
         has_strays: false,
+        fault: None,
         carried_to: None,
     })]
 }

@@ -19,9 +19,11 @@ const TREES_CACHED: usize = 8;
 type Writer<'a> = &'a mut (dyn AsyncWrite + Send + Unpin);
 
 impl Bucket {
-    /// Writes the bao stream of `groups`. After an error that [is damage](BucketError::is_damage) the shard is held no longer.
+    /// Writes the bao stream of `groups`. After [damage](BucketError::is_damage) or a refusal the shard is held no longer.
     pub async fn send(&self, hash: Hash, groups: &Groups, writer: Writer<'_>) -> Result<()> {
-        self.stream(hash, &self.held_version(hash)?, groups, writer, &mut 0).await
+        let version = self.held_version(hash)?;
+        let sent = self.stream(hash, &version, groups, writer, &mut 0).await;
+        self.release_if_refused(hash, &version, sent).await
     }
 
     /// The stream of a few groups, as a proof that the shard is here.
@@ -30,7 +32,18 @@ impl Bucket {
             return Err(BucketError::interrupted("a proof holds at most 64 groups"));
         }
         let mut proof = Vec::new();
-        self.check(hash, &self.held_version(hash)?, groups, &mut proof).await.map(|()| proof)
+        let version = self.held_version(hash)?;
+        let checked = self.check(hash, &version, groups, &mut proof).await;
+        self.release_if_refused(hash, &version, checked).await.map(|()| proof)
+    }
+
+    /// Stops holding a shard that the provider refuses to serve while the rest of the bucket answers. No listing would show that.
+    /// Like a damaged one, it is tried again after each survey.
+    async fn release_if_refused(&self, hash: Hash, version: &Version, read: Result<()>) -> Result<()> {
+        if read.as_ref().is_err_and(BucketError::is_refusal) && self.is_unchanged().await == Ok(true) {
+            self.judge(hash, version, None, BucketError::ObjectMissing).await;
+        }
+        read
     }
 
     pub(super) async fn is_right(&self, hash: Hash, version: &Version, bytes: Range<u64>) -> Result<bool> {

@@ -109,7 +109,12 @@ impl Bucket {
                     Role::Found | Role::Kept => true,
                 }
         });
-        let Some(version) = self.choose(hash, versions).await? else { return Ok(false) };
+        let chosen = match self.choose(hash, versions).await {
+            // One object that is still refused must not fail the survey, which would close the whole bucket.
+            Err(error) if has_damage && error.is_refusal() => None,
+            chosen => chosen?,
+        };
+        let Some(version) = chosen else { return Ok(false) };
         let mut inventory = self.inventory.lock();
         inventory.keep(name, version);
         // So that it is locked. Whoever reads it checks it.

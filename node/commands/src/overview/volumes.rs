@@ -4,10 +4,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use safelight_common::units::{rfc3339, short};
-use safelight_common::{Notice, wall_millis};
+use safelight_common::{Notice, notice, wall_millis};
 use safelight_core::node::Node;
 use safelight_drive::volumes::State;
+use safelight_library::remedy::explain_fault;
+use safelight_platform::fs::access::user;
 use safelight_proto::id::VolumeId;
+use safelight_proto::record::VolumeFault;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -80,6 +83,9 @@ pub struct VolumeDoc {
     /// Its address, if it is a storage bucket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bucket: Option<String>,
+    /// Why it cannot be used in full although it is plugged in, and how to fix that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub problem: Option<Notice>,
     /// While it is leaving: the folders and guests on the same drive that keep it from being retired. Known on its own node only.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub kept_for: Vec<Notice>,
@@ -138,6 +144,7 @@ pub fn volumes(
             () if matches!(here, Some((_, State::Open(open))) if open.is_read_only()) => {
                 VolumeState::ReadOnly
             }
+            () if info.fault == Some(VolumeFault::WriteDenied) => VolumeState::ReadOnly,
             () if info.free == 0 || info.refuses > 0 => VolumeState::Full,
             () => VolumeState::Ok,
         };
@@ -158,6 +165,7 @@ pub fn volumes(
             age_days: age.map(|age| age.as_secs() / DAY_SECONDS),
             replace: old && stays && info.bucket.is_none(),
             bucket: info.bucket.as_ref().map(|bucket| bucket.address.clone()),
+            problem: drive_problem(node, local, &id).filter(|_| state != VolumeState::Lost),
             scrubbed: scrubbed.map(|(at, _)| rfc3339(at.millis())),
             scrubbed_bad: scrubbed.map_or(0, |(_, scrubbed)| scrubbed.bad),
             surplus_bytes: here.map(|_| node.surplus_on(&id)),
@@ -166,6 +174,22 @@ pub fn volumes(
         }
     });
     documents.collect()
+}
+
+/// Explains a drive's fault. Its own computer adds the user that runs Safelight, or the system's error.
+pub(super) fn drive_problem(node: &Node, local: &Local, id: &VolumeId) -> Option<Notice> {
+    let (host, info) = node.manifest().volume(id)?;
+    let fault = info.fault?;
+    let text = explain_fault(&drive_name(node, local, id), fault);
+    let detail = match local.volumes.get(id).filter(|_| host == node.id()) {
+        None => None,
+        Some(_) if fault != VolumeFault::ReadFailed => Some(notice!(" Safelight runs as user {}.", user())),
+        Some((_, State::Open(open))) => {
+            open.unreadable().map(|found| notice!(" The error is: {}", found.reason))
+        }
+        Some(_) => None,
+    };
+    Some(detail.iter().fold(text, Notice::then))
 }
 
 /// What its owner knows a drive by: its computer and kind, and on this computer its folder.

@@ -20,7 +20,7 @@ use super::buckets::BucketDoc;
 use super::document::SilentDoc;
 use super::local::Local;
 use super::nodes::{NodeDoc, NodeState};
-use super::volumes::{VolumeDoc, VolumeState, drive_name};
+use super::volumes::{VolumeDoc, VolumeState, drive_name, drive_problem};
 use super::{collisions, consent, leavers, members, newcomers, parcels};
 
 /// Clocks that differ by more than this are worth a word.
@@ -39,6 +39,7 @@ pub fn warnings(node: &Node, topology: &Topology, local: &Local) -> Vec<Notice> 
     warnings.extend(newcomers::waiting(node));
     warnings.extend(members::twins(node));
     warnings.extend(failing(node).map(|text| text.offering(Step::Volumes)));
+    warnings.extend(node.faulty_drives().filter_map(|(id, _)| drive_problem(node, local, &id)));
     warnings.extend(consent::warnings(node));
     warnings.extend(parcels::pressing(node));
     warnings.extend(clocks(node, wall_millis()));
@@ -164,7 +165,9 @@ fn stuck(node: &Node) -> Option<Notice> {
     let (shards, awaited) = node.stuck();
     let names: Vec<String> = awaited.iter().map(|id| node.name_of(id)).collect();
     let what = if shards == 1 { "1 piece".into() } else { format!("{shards} pieces") };
-    (shards > 0).then(|| match names.is_empty() {
+    // Unreadable shards are wanted again, but no drive is missing.
+    let has_fault = names.is_empty() && node.faulty_drives().next().is_some();
+    (shards > 0 && !has_fault).then(|| match names.is_empty() {
         false => notice!(
             "repair-waiting",
             "{} can only be copied to this computer once {} is on",
@@ -211,6 +214,10 @@ pub fn full(node: &Node, local: &Local, volumes: &[VolumeDoc], verdict: Verdict)
     let sentence = |(id, waits): (VolumeId, TurnedAway)| {
         // A full carrier is ready for its trip, and says so.
         let (host, info) = node.manifest().volume(&id).filter(|(_, info)| info.carried_to.is_none())?;
+        if info.fault.is_some() {
+            // The fault has its own warning, which names the real cause.
+            return None;
+        }
         let (name, bytes) = (node.name_of(&host), units::bytes(waits.bytes));
         let shards = units::counted(waits.shards, "piece", "pieces");
         if let Some(bucket) = &info.bucket {
@@ -247,7 +254,7 @@ pub fn full(node: &Node, local: &Local, volumes: &[VolumeDoc], verdict: Verdict)
     let passed_over = volumes
         .iter()
         .filter(|drive| verdict >= Verdict::AtRisk && drive.state == VolumeState::Full)
-        .filter(|drive| drive.bucket.is_none() && !named.contains(&drive.id))
+        .filter(|drive| drive.bucket.is_none() && drive.problem.is_none() && !named.contains(&drive.id))
         .map(|drive| {
             notice!("drive-full", "{} is full. Free room on that drive, or add another", public(&drive.name))
                 .offering(Step::Volumes)
@@ -279,7 +286,7 @@ pub fn failed(engine: &Engine) -> Vec<Notice> {
             why.disclosed(),
             Step::LostVolume { id: id.short() }
         )),
-        State::Open(open) if open.is_read_only() => Some(notice!(
+        State::Open(open) if open.is_read_only() && !open.is_write_denied() => Some(notice!(
             "drive-read-only",
             "The drive with {} is read-only, so it counts as full. What is on it can still be read. Unless you made it so, \
              it may be failing: have your system check it",

@@ -111,6 +111,7 @@ fn volume() -> VolumeDoc {
         kept_for: vec![],
         name: String::new(),
         bucket: None,
+        problem: None,
         id: "0b".into(),
         node: "0a".into(),
         node_name: None,

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use safelight_common::notice::public;
+use safelight_common::units::counted;
 use safelight_common::{
     Failure, Notice, Outcome, Progress, Reporter, Verdict, VolumeName, notice, wall_millis,
 };
@@ -238,6 +239,11 @@ async fn read_volume(engine: &Arc<Engine>, plan: &Plan, tally: &Arc<Tally>, repo
         tally.shards.fetch_add(1, Ordering::Relaxed);
         found.shards += 1;
         found.bytes += shard.bytes;
+    }
+    // Shards that stopped counting earlier are not in the plan.
+    if let Some(unreadable) = engine.volumes.get(&plan.volume).and_then(|open| open.unreadable()) {
+        let pieces = counted(unreadable.shards as u64, "piece", "pieces");
+        found.unverified.insert(0, notice!("{} cannot be read: {}", public(&pieces), unreadable.reason));
     }
     let bad = found.bad.len() as u64;
     let ended = wall_millis().max(1);

@@ -100,6 +100,7 @@ fn holdings_count_only_from_the_volumes_own_node() {
         bucket: None,
         waits: 0,
         has_strays: false,
+        fault: None,
         carried_to: None,
     };
     let mut records = membership();

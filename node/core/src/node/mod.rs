@@ -232,6 +232,10 @@ impl Router {
                 self.close_volume(state, volume);
             }
             Event::ShardBad { volume, hash } => self.drop_bad(state, volume, hash),
+            Event::ShardsUnreadable { volume, hashes } => {
+                state.withdraw_unreadable(volume, &hashes);
+                self.trash.unrecorded(volume, hashes);
+            }
         }
     }
 

@@ -50,6 +50,7 @@ mod successor;
 mod surplus;
 mod trash;
 mod twin;
+mod unreadable;
 mod verdict;
 
 const SECRET: [u8; 16] = [42; 16];

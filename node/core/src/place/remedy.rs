@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::limit::ROLL_BYTES;
+use safelight_proto::record::VolumeFault;
 use safelight_proto::vocabulary::{Media, Role, Rule, Site};
 
 use super::judge::{lacking, plan_all, standing_room};
@@ -47,6 +48,8 @@ pub enum Remedy {
     Accept { vault: String },
     /// Only a studio with a working drive can make the missing shards.
     StartStudio,
+    /// Fix the permissions or another fault of the named drive.
+    Fix { drive: String, fault: VolumeFault },
     /// Take computers and drives to their sites.
     Carry(BTreeSet<Journey>),
 }

@@ -165,6 +165,7 @@ fn info_of(drive: &Drive, refuses: u64) -> VolumeInfo {
         bucket: None,
         waits: 0,
         has_strays: false,
+        fault: None,
         carried_to: None,
     }
 }

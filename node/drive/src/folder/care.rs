@@ -1,10 +1,11 @@
 //! Scrub, quarantine and removal.
 
 use std::io;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use safelight_platform::fs::direct::drop_cache;
+use safelight_platform::fs::direct::{drop_cache, is_fault_of_medium};
 use safelight_platform::fs::durable::sync_dir;
 use safelight_platform::fs::file;
 use safelight_proto::id::Hash;
@@ -38,8 +39,7 @@ impl FsVolume {
             drop_cache(reader.data())?;
             let Some(bad) = reader.damaged(&mut step) else { return Ok(None) };
             // The outboard may be what is bad: then the bytes alone still give the hash.
-            let whole =
-                there == len && (bad.is_empty() || read_tree(&path).is_ok_and(|read| read.hash() == hash));
+            let whole = there == len && (bad.is_empty() || has_hash(&path, hash)?);
             Ok(Some((bad, whole)))
         };
         let read = move |inner: &Arc<Inner>| read(inner).map_err(|error: io::Error| inner.fail(hash, error));
@@ -140,8 +140,19 @@ impl FsVolume {
         };
         let unlinked = self.0.work(unlink).await;
         if matches!(unlinked, Ok(()) | Err(DriveError::NotHere(_))) {
-            self.0.state().released.remove(&hash);
+            let mut state = self.0.state();
+            state.released.remove(&hash);
+            state.unreadable.remove(&hash);
         }
         unlinked
+    }
+}
+
+/// Whether a file has this hash. A bad sector means that it does not. Any other error, such as a lock, says nothing of its bytes.
+fn has_hash(path: &Path, hash: Hash) -> io::Result<bool> {
+    match read_tree(path) {
+        Ok(read) => Ok(read.hash() == hash),
+        Err(error) if is_fault_of_medium(&error) => Ok(false),
+        Err(error) => Err(error),
     }
 }

@@ -174,6 +174,14 @@ pub(super) fn why(path: &Path, error: &io::Error) -> Unavailable {
     }
 }
 
+/// Whether a volume's folders take writes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Access {
+    Writable,
+    ReadOnlyFileSystem,
+    WriteDenied,
+}
+
 /// The files and folders of a volume.
 #[derive(Debug, Clone)]
 pub(super) struct Folders {
@@ -193,8 +201,15 @@ impl Folders {
         self.all().iter().all(|dir| dir.is_dir())
     }
 
-    pub(super) fn are_read_only(&self) -> bool {
-        check_writable(&self.base).is_err_and(|error| error.kind() == io::ErrorKind::ReadOnlyFilesystem)
+    pub(super) fn access(&self) -> Access {
+        for dir in self.all().into_iter().filter(|dir| dir.is_dir()) {
+            match check_writable(&dir).map_err(|error| error.kind()) {
+                Err(io::ErrorKind::ReadOnlyFilesystem) => return Access::ReadOnlyFileSystem,
+                Err(io::ErrorKind::PermissionDenied) => return Access::WriteDenied,
+                _ => {}
+            }
+        }
+        Access::Writable
     }
 
     pub(super) fn make(&self) -> io::Result<()> {

@@ -19,7 +19,7 @@
 //! In the order of the data: [`marker`] the volume's identity, [`naming`] its drive's name, `volume` and `condition`
 //! opening and accounting, `durable`, `place` and `outboard` the durable write, `receive` and `send` streams, `read`
 //! verified reads, `care` scrub, quarantine and removal, `uncounted` files that the ledger lacks, `closing` releasing a
-//! drive, `work` calls that may hang, `failing` dead drives.
+//! drive, `work` calls that may hang, `failing` dead drives, `unreadable` files that cannot be read.
 
 mod care;
 pub(crate) mod closing;
@@ -37,5 +37,6 @@ mod send;
 #[cfg(test)]
 mod tests;
 pub(crate) mod uncounted;
+pub(crate) mod unreadable;
 pub(crate) mod volume;
 mod work;

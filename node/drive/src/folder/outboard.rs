@@ -24,6 +24,10 @@ impl Inner {
         }
         let (draft, path) =
             (self.folders.drafts().join(format!("{hash}.outboard")), self.folders.outboard(hash));
+        // A shard can then be adopted on a drive that takes no writes.
+        if fs::read(&path).is_ok_and(|present| present[..] == outboard[..]) {
+            return Ok(());
+        }
         fs::write(&draft, outboard).and_then(|()| file::rename(&draft, &path)).map_err(|error| {
             // A draft that stays is removed when the volume is next opened.
             let _ = file::remove(&draft);

@@ -1,6 +1,7 @@
 //! The durable write: fsync, rename, fsync of the directory, read-back past the page cache, outboard; only then
 //! [`Durable`].
 
+use std::path::Path;
 use std::sync::Arc;
 use std::{fs, io};
 
@@ -33,6 +34,19 @@ impl FsVolume {
     /// it. One that is not what its name says is moved aside.
     pub async fn adopt(&self, hash: Hash) -> Result<Durable> {
         let _one = self.0.placing.lock().await;
+        match self.try_adopt(hash).await {
+            Err(error) if error.is_failed_read() => {
+                let note = move |inner: &Arc<Inner>| {
+                    inner.note_failed_read(hash, &error);
+                    Err(error)
+                };
+                self.0.work(note).await
+            }
+            adopted => adopted,
+        }
+    }
+
+    async fn try_adopt(&self, hash: Hash) -> Result<Durable> {
         let sync = move |inner: &Arc<Inner>| {
             let path = inner.folders.shard(hash);
             match fs::metadata(&path) {
@@ -90,6 +104,11 @@ impl FsVolume {
                 Ok(()) => true,
                 // Moved aside by the reading.
                 Err(DriveError::ReadBack { .. }) => false,
+                Err(DriveError::Io { .. }) => {
+                    let copy = sealed.path.clone();
+                    self.0.work(move |inner| inner.make_way(hash, &copy)).await?;
+                    false
+                }
                 Err(error) => return Err(error),
             },
         };
@@ -139,6 +158,7 @@ impl FsVolume {
                     let mut state = self.0.state();
                     state.held.insert(hash, len);
                     state.unproven.remove(&hash);
+                    state.unreadable.remove(&hash);
                     state.released.remove(&hash);
                     Ok(Durable::new(hash, len))
                 }
@@ -155,6 +175,13 @@ impl FsVolume {
 }
 
 impl Inner {
+    /// Moves an unreadable shard file aside for a new `copy`, unless that cannot be opened either.
+    fn make_way(&self, hash: Hash, copy: &Path) -> Result<()> {
+        self.state().replaced.insert(hash);
+        fs::File::open(copy).map_err(|error| self.judge(DriveError::io(copy, error)))?;
+        self.move_aside(hash)
+    }
+
     /// Moves a shard file to `bad/` under a name of its own and forgets that it is held. Its outboard goes.
     pub(super) fn move_aside(&self, hash: Hash) -> Result<()> {
         let (from, bad) = (self.folders.shard(hash), self.folders.bad());
@@ -181,6 +208,7 @@ impl Inner {
             state.held.remove(&hash);
             // Should its file turn up again, it is another matter.
             state.released.remove(&hash);
+            state.unreadable.remove(&hash);
             state.bad = left;
         }
         sync_dir(&self.folders.shards()).and_then(|()| sync_dir(&bad)).map_err(fail)

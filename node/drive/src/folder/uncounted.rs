@@ -25,7 +25,7 @@ pub struct Uncounted {
 
 impl FsVolume {
     /// The shard files that are on the volume and are not counted, but for those that were given up.
-    /// [`FsVolume::adopt`] verifies one and gives the proof for a row of the ledger.
+    /// Files that cannot be read are left out, and noted as [unreadable](FsVolume::unreadable). [`FsVolume::adopt`] verifies one and gives the proof for a row of the ledger.
     pub async fn uncounted(&self) -> Result<Vec<Uncounted>> {
         let list = |inner: &Arc<Inner>| {
             shard_files(&inner.folders)
@@ -35,7 +35,8 @@ impl FsVolume {
         {
             // A new shard has its name before it is held. Taken for a find, a staged one would stay as surplus.
             let _placed = self.0.placing.lock().await;
-            let state = self.0.state();
+            let mut state = self.0.state();
+            state.unreadable.retain(|hash, _| files.contains_key(hash));
             files.retain(|hash, _| !state.held.contains_key(hash) && !state.released.contains(hash));
         }
         let volume = self.clone();
@@ -43,9 +44,14 @@ impl FsVolume {
             let mut found = Vec::new();
             for (hash, bytes) in files {
                 volume.0.goes_on()?;
-                // One with neither is no shard of ours, or damaged beyond telling what it is of.
-                let id = volume.header(hash).ok().or_else(|| volume.id_in_footer(hash, bytes));
-                found.extend(id.map(|id| Uncounted { hash, bytes, id }));
+                match volume.header(hash).or_else(|error| volume.id_in_footer(hash, bytes).ok_or(error)) {
+                    Ok(id) => found.push(Uncounted { hash, bytes, id }),
+                    Err(error) if error.is_failed_read() && bytes >= BLOCK as u64 => {
+                        volume.0.note_failed_read(hash, &error);
+                    }
+                    // No shard of ours, or too damaged to identify.
+                    Err(_) => volume.forget_unreadable([hash]),
+                }
             }
             Ok(found)
         };

@@ -19,8 +19,9 @@ use tokio_util::sync::CancellationToken;
 use super::condition::{Reconciled, Usage, reconcile, size_of};
 use super::durable::{LedgerRow, Reservation, ShardDraft};
 use super::lock::lock;
-use super::marker::{Folders, Marker, base, why};
+use super::marker::{Access, Folders, Marker, base, why};
 use super::outboard::remove_legacy_database;
+use super::unreadable::FailedRead;
 use crate::bao::MAX_SHARD;
 use crate::error::{DriveError, Result, Unavailable};
 use crate::groups::Groups;
@@ -60,7 +61,7 @@ pub(super) struct Inner {
     pub(super) closing: CancellationToken,
     /// Something could not be read.
     pub(super) suspect: AtomicBool,
-    read_only: AtomicBool,
+    access: Mutex<Access>,
     /// Calls under way.
     pub(super) calls: AtomicUsize,
     /// The most that shards may take, in bytes.
@@ -84,6 +85,10 @@ pub(super) struct State {
     pub(super) receiving: BTreeSet<Hash>,
     /// Shards that were given up, or withdrawn as bad, and whose files may still be there for a moment.
     pub(super) released: BTreeSet<Hash>,
+    /// Shards whose files are there and could not be read.
+    pub(super) unreadable: BTreeMap<Hash, FailedRead>,
+    /// Unreadable shards for which a new copy has arrived since the volume was opened.
+    pub(super) replaced: BTreeSet<Hash>,
     /// Bytes in `bad/`.
     pub(super) bad: u64,
 }
@@ -173,8 +178,9 @@ impl FsVolume {
         }
         let folders = Folders::of(&dir);
         let device = Device::of(&dir).map_err(|e| why(&dir, &e))?;
-        // A system makes a failing drive read-only, and a recovery may need what is on it.
-        let read_only = folders.are_read_only();
+        // A system makes a failing drive read-only, or the folder belongs to another user. A recovery may need what is on it.
+        let access = folders.access();
+        let read_only = access != Access::Writable;
         let lock = lock(&dir, &device, !read_only)?;
         remove_legacy_database(&folders);
         // A folder that is gone is made again: what was in it is then missing, by the ledger's rows.
@@ -194,7 +200,7 @@ impl FsVolume {
             closing: CancellationToken::new(),
             // Nothing was read past the memory yet.
             suspect: AtomicBool::new(true),
-            read_only: AtomicBool::new(read_only),
+            access: Mutex::new(access),
             calls: AtomicUsize::new(0),
             reserved: Arc::default(),
             reserving: Mutex::default(),
@@ -254,15 +260,21 @@ impl FsVolume {
         self.0.capacity.store(capacity, Ordering::Relaxed);
     }
 
-    /// Whether its file system was read-only at the last look at its [usage](Self::usage).
+    /// Whether it took no writes when its [usage](Self::usage) was last measured.
     pub fn is_read_only(&self) -> bool {
-        self.0.read_only.load(Ordering::Relaxed)
+        *self.0.access.lock() != Access::Writable
+    }
+
+    /// Whether it is read-only for lack of permission, and not because of its file system.
+    pub fn is_write_denied(&self) -> bool {
+        *self.0.access.lock() == Access::WriteDenied
     }
 
     /// Returns the used and free space. A read-only volume has no room.
     pub fn usage(&self) -> Result<Usage> {
         let mut space = Space::of(&self.0.dir).map_err(|e| why(&self.0.dir, &e))?;
-        self.0.read_only.store(self.0.folders.are_read_only(), Ordering::Relaxed);
+        let access = self.0.folders.access();
+        *self.0.access.lock() = access;
         if self.is_read_only() {
             space.free = 0;
         }

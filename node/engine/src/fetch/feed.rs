@@ -50,7 +50,7 @@ pub enum Fault {
 impl From<DriveError> for Fault {
     fn from(error: DriveError) -> Self {
         match error {
-            DriveError::Damaged(_) => Self::Damaged,
+            error if error.is_damage() => Self::Damaged,
             DriveError::Cut { .. } | DriveError::Busy(_) => Self::Passing(error.to_string()),
             other => Self::Bad(other.to_string()),
         }

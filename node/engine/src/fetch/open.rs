@@ -3,12 +3,14 @@
 use std::sync::Arc;
 
 use safelight_common::Flow;
+use safelight_drive::DriveError;
 use safelight_proto::message::ShardRequest;
 use tokio::runtime::Handle;
 
 use super::feed::{Fault, Feed, Proof, Spans};
 use super::sources::Source;
 use crate::context::Engine;
+use crate::transfer::unreadable::recheck;
 use crate::transfer::{CarryError, open_shard};
 
 /// Priority of a read from another node over other traffic.
@@ -46,7 +48,11 @@ pub async fn open(
     }
     let volume = engine.volumes.get(&source.volume);
     let volume = volume.ok_or_else(|| Fault::Passing("the drive is not there".into()))?;
-    let reader = volume.reader(source.hash).await?;
+    let reader = volume.reader(source.hash).await;
+    if reader.as_ref().is_err_and(DriveError::is_failed_read) {
+        recheck(engine, &volume, source.hash).await;
+    }
+    let reader = reader?;
     match reader.len() == bytes {
         true => Ok(Feed::local(source.index, reader, spans, proof)),
         false => Err(Fault::Damaged),

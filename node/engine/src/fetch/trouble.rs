@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use safelight_common::Notice;
-use safelight_drive::DriveError;
 use safelight_proto::id::{Hash, VolumeId};
 use safelight_proto::vocabulary::Site;
 
@@ -124,9 +123,6 @@ impl SourceFailures {
     /// again and the shard stays.
     async fn set_aside(&self, source: &Source) -> bool {
         let Some(volume) = self.engine.volumes.get(&source.volume) else { return false };
-        match volume.verify(source.hash).await {
-            Err(DriveError::Damaged(_)) => transfer::set_aside(&self.engine, &volume, source.hash).await,
-            _ => false,
-        }
+        transfer::unreadable::recheck(&self.engine, &volume, source.hash).await
     }
 }

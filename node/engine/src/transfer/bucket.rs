@@ -33,12 +33,12 @@ pub(crate) async fn prove(engine: &Engine, tended: &Tended, hash: Hash, groups: 
     }
 }
 
-/// Acts on a read that failed: a damaged shard counts no longer, and the whole bucket is looked at.
+/// Acts on a read that failed: a damaged or refused shard counts no longer, and the whole bucket is looked at.
 pub(super) async fn heed<T>(engine: &Engine, tended: &Tended, hash: Hash, read: Result<T>) -> Result<T> {
     if let Some(error) = read.as_ref().err().filter(|error| !matches!(error, BucketError::Interrupted { .. }))
     {
         tracing::warn!(shard = %hash.short(), "a shard cannot be read from the bucket: {error}");
-        if error.is_damage() {
+        if error.is_damage() || tended.bucket.held(hash).is_none() {
             engine.core.tell(Event::ShardBad { volume: tended.volume, hash }).await;
         }
         tended.suspicion.raise();

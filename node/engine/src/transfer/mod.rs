@@ -5,6 +5,7 @@
 
 pub(crate) mod bucket;
 mod serve;
+pub(crate) mod unreadable;
 
 use std::io;
 use std::sync::Arc;
@@ -43,6 +44,8 @@ pub enum CarryError {
     Refused(String),
     #[error("it waits for this node's hours")]
     OffHours,
+    #[error("an unreadable file has its name, and cannot be replaced")]
+    Irreplaceable,
     /// Reading or writing the stream failed.
     #[error("the stream broke off: {0}")]
     Stream(#[from] io::Error),
@@ -63,6 +66,8 @@ impl CarryError {
             }
             Self::Volume(error) if error.is_full() => PullError::Full,
             Self::Volume(_) => PullError::Volume,
+            // So that the shard is laid out on another volume.
+            Self::Irreplaceable => PullError::Full,
             Self::Bucket(BucketError::Interrupted { .. }) => PullError::Source,
             Self::Bucket(error) if error.is_transient() => PullError::Volume,
             // Other volumes are to take what a bucket refuses, for whatever reason.
@@ -118,6 +123,9 @@ async fn try_pull(engine: &Engine, pull: &Pull, stop: &CancellationToken) -> Res
     // It may lie here already, from before a crash that came between the disk and the ledger.
     if volume.adopt(hash).await.is_ok() {
         return Ok(());
+    }
+    if volume.is_irreplaceable(&hash) {
+        return Err(CarryError::Irreplaceable);
     }
     // Nobody is asked for what there is no room for.
     engine.home.take_shard(urgent)?;
@@ -178,6 +186,9 @@ async fn copy(engine: &Engine, to: &FsVolume, hash: Hash, bytes: u64, groups: &G
     let send = async move {
         let sent = source.send(hash, groups, &mut writer).await;
         drop(writer);
+        if let Err(error) = &sent {
+            unreadable::after_failed_send(engine, &source, hash, error).await;
+        }
         sent
     };
     // Each end closes the pipe when it is done, or the other would wait for ever.

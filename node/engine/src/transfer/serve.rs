@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use safelight_common::{Flow, Note};
-use safelight_drive::{DriveError, Groups};
+use safelight_drive::Groups;
 use safelight_net::pace::lines::Transfer;
 use safelight_net::pace::uplink::Turn;
 use safelight_proto::id::{Hash, NodeId};
@@ -12,7 +12,8 @@ use safelight_proto::message::{self, FEEDER_FIRST, OFF_HOURS, ShardRequest};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::time::Instant;
 
-use super::{CarryError, Result, bucket, read_frame, set_aside, within_hours, write_frame};
+use super::unreadable::after_failed_send;
+use super::{CarryError, Result, bucket, read_frame, within_hours, write_frame};
 use crate::context::Engine;
 use crate::holder::Holder;
 
@@ -86,9 +87,8 @@ async fn send(
         }
         Holder::Folder(volume) => {
             let sent = volume.send(hash, &groups, &mut paced).await;
-            if let Err(DriveError::Damaged(damage)) = &sent {
-                tracing::warn!("{damage}; it is moved aside");
-                set_aside(engine, &volume, hash).await;
+            if let Err(error) = &sent {
+                after_failed_send(engine, &volume, hash, error).await;
             }
             sent?;
         }

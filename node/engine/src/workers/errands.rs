@@ -190,6 +190,9 @@ pub async fn proof(engine: &Engine, volume: VolumeId, hash: Hash, groups: &[u64]
     Some(match open.prove(hash, &Groups::from_indexes(groups.iter().copied())).await {
         Ok(bytes) => Response::Chunk { total: bytes.len() as u64, bytes },
         Err(error) => {
+            if error.is_failed_read() {
+                transfer::unreadable::recheck(engine, &open, hash).await;
+            }
             engine.volumes.changed.raise();
             Response::Refused(error.to_string())
         }

@@ -1,16 +1,17 @@
 //! Shards that a drive brings along: those on a drive that comes from another node, or of a pool whose disk came late. Each
 //! is read and found to be what its name says before it counts. Nothing is asked of other nodes for that.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use safelight_common::units::counted;
-use safelight_common::{Progress, Reporter};
+use safelight_common::{Progress, Reporter, timing};
 use safelight_core::event::{Event, Shard};
 use safelight_core::node::Node;
 use safelight_core::place::evaluate_roll;
 use safelight_drive::{DriveError, FsVolume, Uncounted};
-use safelight_proto::id::VolumeId;
+use safelight_proto::id::{Hash, VolumeId};
 
 use crate::context::Engine;
 use crate::driver::Stopped;
@@ -19,6 +20,23 @@ use crate::driver::Stopped;
 const REST_MOST: Duration = Duration::from_secs(60);
 /// Between two words to whoever waits.
 const LOOK: Duration = Duration::from_millis(200);
+
+/// Long enough to read a few shards, so that a command right after a fix of permissions finds them counted.
+const RETRY_WAIT: Duration = Duration::from_secs(1);
+
+/// Reads a volume's unreadable shards again if the cause may be gone. Many of them are finished in the background.
+pub(crate) async fn retry_unreadable(engine: &Arc<Engine>, volume: &Arc<FsVolume>) {
+    let id = volume.id();
+    let is_scanning = engine.volumes.intake(&id).is_none_or(|intake| intake.turn.try_lock().is_err());
+    if volume.unreadable().is_none() || is_scanning {
+        return;
+    }
+    let volume = Arc::clone(volume);
+    let is_due = move || volume.may_be_readable_again(timing().dead_drive_retry);
+    if engine.volumes.ask(&id, is_due).await == Some(true) {
+        let _ = tokio::time::timeout(RETRY_WAIT, tokio::spawn(take_in(Arc::clone(engine), id))).await;
+    }
+}
 
 /// Looks for shards on an open volume that are not counted, and takes in those of rolls that are kept.
 pub async fn take_in(engine: Arc<Engine>, id: VolumeId) {
@@ -83,8 +101,13 @@ async fn find(engine: &Engine, id: VolumeId) -> Result<Vec<Shard>, DriveError> {
     if found.is_empty() {
         return Ok(Vec::new());
     }
-    let chosen = engine.core.ask(move |node| choose(node, &found)).await;
-    Ok(chosen.unwrap_or_default())
+    let mut unwanted: BTreeSet<Hash> = found.iter().map(|file| file.hash).collect();
+    let chosen = engine.core.ask(move |node| choose(node, &found)).await.unwrap_or_default();
+    for shard in &chosen {
+        unwanted.remove(&shard.hash);
+    }
+    volume.forget_unreadable(unwanted);
+    Ok(chosen)
 }
 
 fn choose(node: &Node, found: &[Uncounted]) -> Vec<Shard> {

@@ -220,6 +220,7 @@ impl Lab {
             bucket: None,
             waits: 0,
             has_strays: false,
+            fault: None,
             carried_to: None,
         };
         self.hear(&key, Body::from(info)).await;

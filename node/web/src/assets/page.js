@@ -11,7 +11,7 @@ const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Loads the page again, and replaces the parts marked `data-live` that have changed. */
 async function refresh() {
-  const answer = await fetch(location.href, { signal: AbortSignal.timeout(PATIENCE_MS) });
+  const answer = await fetch(location.href, { headers: { "Safelight-Refresh": "1" }, signal: AbortSignal.timeout(PATIENCE_MS) });
   if (answer.redirected || answer.status === 404) return leave(() => location.replace(answer.url));
   if (!answer.ok) throw new Error(answer.statusText);
   const fresh = new DOMParser().parseFromString(await answer.text(), "text/html");

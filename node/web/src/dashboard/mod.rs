@@ -17,8 +17,11 @@ mod task;
 use std::sync::Arc;
 
 use axum::Router;
-use axum::middleware::from_fn_with_state;
+use axum::extract::Request;
+use axum::middleware::{Next, from_fn, from_fn_with_state};
+use axum::response::Response;
 use safelight_commands::App;
+use safelight_engine::workers::drives;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -41,5 +44,14 @@ pub fn routes(app: &Arc<App>, stop: &CancellationToken, jobs: &TaskTracker) -> R
     let dashboard =
         Arc::new(Dashboard { app: Arc::clone(app), jobs: Jobs::new(stop, jobs), glances, retries });
     let pages = pages::routes().route_layer(from_fn_with_state(Arc::clone(&dashboard), retry::lead_back));
-    pages.merge(api::routes()).with_state(dashboard)
+    pages.route_layer(from_fn(mark_refresh)).merge(api::routes()).with_state(dashboard)
+}
+
+/// An open page refreshes itself every few seconds. That repeats the question of its first load, and must not list a bucket each time.
+async fn mark_refresh(request: Request, next: Next) -> Response {
+    if request.headers().contains_key("safelight-refresh") {
+        drives::asked_at(0, next.run(request)).await
+    } else {
+        next.run(request).await
+    }
 }

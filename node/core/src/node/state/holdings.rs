@@ -119,6 +119,20 @@ impl Writer<'_> {
         }
     }
 
+    /// Withdraws shards that cannot be read. Unlike those that are given up, their files must stay.
+    pub(crate) fn withdraw_unreadable(&mut self, volume: VolumeId, hashes: &[Hash]) {
+        let rows = hashes.iter().filter_map(|hash| self.ledger.get(&volume, hash));
+        let shards: Vec<(VolumeId, Shard)> = rows.map(|shard| (volume, *shard)).collect();
+        for (_, shard) in &shards {
+            // A surplus row without a ledger row means "given up", and the file would be unlinked after a restart.
+            if self.memory().surplus.contains_key(&(volume, shard.hash)) {
+                self.state.persisted.set_surplus((volume, shard.hash), false, self.step);
+            }
+        }
+        self.state.dirty.mark_rolls(shards.iter().map(|(_, shard)| shard.roll));
+        self.give_up(shards);
+    }
+
     /// The ledger gives shards up, and says so. Their files may go once that is durable.
     pub(super) fn give_up(&mut self, shards: Vec<(VolumeId, Shard)>) {
         let mut touched: BTreeMap<VolumeId, BTreeSet<RollId>> = BTreeMap::new();

@@ -136,6 +136,7 @@ pub(crate) fn volume_info(member: u8, media: Media) -> Body {
         bucket: None,
         waits: 0,
         has_strays: false,
+        fault: None,
         carried_to: None,
     })
 }

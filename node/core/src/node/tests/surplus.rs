@@ -26,7 +26,7 @@ pub(super) fn minutes(world: &mut World, minutes: u64) {
 }
 
 /// Studio, friend, cloud and office; a roll that is safe on the first three, and was moved from the friend to the office.
-fn moved(quarantine: u64) -> (World, RollId) {
+pub(super) fn moved(quarantine: u64) -> (World, RollId) {
     let mut world = three_sites();
     let roll = ingested(&mut world, 1, 90, 1);
     newcomer(&mut world, 4, 5, Media::Nas, "office");

@@ -88,7 +88,7 @@ impl State {
     /// the lists until its owner gives it up.
     pub fn dead_volume_record(&self, volume: &VolumeId) -> Option<Body> {
         let (host, info) = self.manifest().volume(volume)?;
-        let dead = VolumeInfo { absent: GIVEN_UP, free: 0, site: None, ..info.clone() };
+        let dead = VolumeInfo { absent: GIVEN_UP, free: 0, site: None, fault: None, ..info.clone() };
         (host == self.id() && *info != dead).then_some(Body::from(dead))
     }
 
@@ -101,7 +101,8 @@ impl State {
     /// takes it over: what its node said of it then counts no longer. Should it come back, its node says all of it anew.
     pub fn give_up_records(&self, volume: &VolumeId) -> Vec<Body> {
         let Some((_, info)) = self.manifest().volume(volume) else { return Vec::new() };
-        let gone = VolumeInfo { absent: GIVEN_UP, free: 0, site: None, bucket: None, ..info.clone() };
+        let gone =
+            VolumeInfo { absent: GIVEN_UP, free: 0, site: None, bucket: None, fault: None, ..info.clone() };
         let retired = Retired { what: Leaver::Volume(*volume), retired: true };
         let holds = |roll: &RollId| {
             let said = self.manifest().get(&Key::Holding(*roll, *volume, self.id())).map(|entry| &entry.body);

@@ -8,6 +8,7 @@ pub(crate) mod consent;
 pub(crate) mod departure;
 pub(crate) mod drill;
 pub(crate) mod extras;
+mod faults;
 pub(crate) mod forecast;
 pub(crate) mod handover;
 pub(crate) mod health;

@@ -126,6 +126,9 @@ impl State {
                                 before one does."
                     .into();
         }
+        if matches!(judgement.verdict, Verdict::AtRisk | Verdict::Lost) {
+            judgement.remedy = self.fault_to_fix(rolls).or(judgement.remedy);
+        }
         let met = |topology: &Topology| {
             let standing = evaluate(topology, rule, rolls);
             standing.readable && standing.met()

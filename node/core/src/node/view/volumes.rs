@@ -37,7 +37,9 @@ impl State {
         // Nobody knows where an unplugged carrier is.
         let is_awaited =
             || info.absent != GIVEN_UP && !self.is_leaving(&info.volume) && info.carried_to.is_none();
-        info.absent == 0 || is_awaited() && self.now().wall < self.trusted_until(grace, host, info)
+        // A drive that may not be opened is not merely unplugged: reading it has failed.
+        info.absent == 0
+            || info.fault.is_none() && is_awaited() && self.now().wall < self.trusted_until(grace, host, info)
     }
 
     /// Until when the shards of a volume that `host` does not find count, milliseconds since 1970. A time to come is a

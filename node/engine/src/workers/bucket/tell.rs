@@ -107,6 +107,7 @@ pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Res
         has_strays: problem == Some(BucketError::TakenOver),
         carried_to: None,
         bucket: Some(bucket),
+        fault: None,
     };
     drives::publish(engine, info, true).await?;
     let then = match problem {

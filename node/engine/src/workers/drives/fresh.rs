@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use futures::future::{join, join_all};
+use futures::future::{BoxFuture, join, join_all};
+use safelight_common::{timing, wall_millis};
 use safelight_core::event::Event;
 use safelight_core::safety::DriveCheck;
 use safelight_drive::Unavailable;
@@ -17,6 +18,7 @@ use safelight_proto::record::Key;
 
 use crate::context::Engine;
 use crate::probes::{Depth, Doubt, Target};
+use crate::transfer::unreadable::check_permissions;
 use crate::workers::bucket;
 
 /// For an answer that somebody waits for. What a slow drive or line says later shows in the next one.
@@ -24,19 +26,69 @@ const BRIEFLY: Duration = Duration::from_secs(2);
 /// Long enough for a drive that hangs to be closed.
 const FULLY: Duration = DRIVE_TIMEOUT.saturating_add(Duration::from_secs(2));
 const PEER_TIMEOUT: Duration = FULLY.saturating_add(Duration::from_secs(3));
-/// A check for a peer may outlast its request: the next request gets the result.
-const FOR_A_PEER: Duration = Duration::from_secs(300);
+/// For the listing of a large, slow drive. A peer's request ends sooner, and its next request gets the result.
+const LISTING_TIMEOUT: Duration = Duration::from_secs(300);
 const CLOSING_POLL: Duration = Duration::from_millis(20);
 
-/// Has all drives within reach checked, and waits briefly for the core to know the results.
-pub async fn refresh(engine: &Arc<Engine>) {
-    join(own_drives(engine, Depth::Presence, BRIEFLY), peers(engine, Depth::Presence, BRIEFLY)).await;
+tokio::task_local! {
+    /// See [`asked_at`].
+    static ASKED_MS: u64;
 }
 
-/// The same before a card is formatted or originals are removed: looks for every shard's file, and waits for every result.
+/// The check that a caller needs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Need {
+    /// A check of presence, which may be a moment old.
+    Recent,
+    /// A check that begins after the call.
+    New(Depth),
+}
+
+impl Need {
+    fn depth(self) -> Depth {
+        match self {
+            Self::Recent => Depth::Presence,
+            Self::New(depth) => depth,
+        }
+    }
+
+    /// Returns whether the check has ended in time.
+    async fn run(
+        self,
+        engine: &Engine,
+        target: Target,
+        timeout: Duration,
+        check: BoxFuture<'static, ()>,
+    ) -> bool {
+        match self {
+            Self::Recent => engine.probes.run(target, timeout, check).await,
+            Self::New(_) => engine.probes.run_anew(target, timeout, check).await,
+        }
+    }
+}
+
+/// Has all drives within reach checked, and waits briefly for the core to know the results. A recent check is reused.
+pub async fn refresh(engine: &Arc<Engine>) {
+    join(own_drives(engine, Need::Recent, BRIEFLY), peers(engine, Need::Recent, BRIEFLY)).await;
+}
+
+/// Runs `work` as part of a question that was first asked at `asked_ms`, in milliseconds since 1970, unless it is already part of one.
+///
+/// Listings of buckets are paid for. Within `work`, [`refresh_fully`] reuses one that began after the question was asked, for up to a
+/// minute. Outside, and in tasks that `work` spawns, each call needs its own.
+pub async fn asked_at<T>(asked_ms: u64, work: impl Future<Output = T>) -> T {
+    ASKED_MS.scope(ASKED_MS.try_with(|outer| *outer).unwrap_or(asked_ms), work).await
+}
+
+/// Checks all drives within reach before a card is formatted or anything else is destroyed. The checks begin after this call, and
+/// look for every shard's file.
 pub async fn refresh_fully(engine: &Arc<Engine>) -> DriveCheck {
-    let (_, late) =
-        join(own_drives(engine, Depth::Files, FULLY), peers(engine, Depth::Files, PEER_TIMEOUT)).await;
+    let need = Need::New(Depth::Files);
+    let (has_ended, mut late) =
+        join(own_drives(engine, need, LISTING_TIMEOUT), peers(engine, need, PEER_TIMEOUT)).await;
+    if !has_ended {
+        late.insert(engine.me);
+    }
     // A refusal outlasts the connection: leaving must not make a node count again.
     let unable = refused(engine, Depth::Files);
     DriveCheck { unconfirmed: &late | &unable, unable }
@@ -55,12 +107,13 @@ fn refused(engine: &Engine, depth: Depth) -> BTreeSet<NodeId> {
 
 /// Checks that this node's drives are there.
 pub(crate) async fn check_presence(engine: &Arc<Engine>) {
-    own_drives(engine, Depth::Presence, FULLY).await;
+    own_drives(engine, Need::New(Depth::Presence), FULLY).await;
 }
 
 /// Looks for every shard's file on one drive. A slow listing goes on in the background.
 pub(super) async fn check_files(engine: &Arc<Engine>, id: VolumeId) {
-    own_drive(engine, id, Depth::Files, BRIEFLY).await;
+    let check = Box::pin(check(Arc::clone(engine), id, Depth::Files));
+    engine.probes.run(Target::Drive(id, Depth::Files), BRIEFLY, check).await;
 }
 
 /// Corrects the ledger of a drive that is about to leave: while it is away, it is trusted to hold what the ledger says.
@@ -75,7 +128,10 @@ pub async fn recount(engine: &Arc<Engine>, id: VolumeId) {
 
 /// Checks this node's drives for a peer, and returns the ids of their records, provided that these tell the result.
 pub(crate) async fn report(engine: &Arc<Engine>, depth: Depth) -> Result<Vec<RecordId>, Doubt> {
-    let has_ended = own_drives(engine, depth, if depth == Depth::Files { FOR_A_PEER } else { FULLY }).await;
+    let has_ended = match depth {
+        Depth::Presence => own_drives(engine, Need::Recent, FULLY).await,
+        Depth::Files => own_drives(engine, Need::New(depth), LISTING_TIMEOUT).await,
+    };
     let mut volumes = Vec::from_iter(engine.volumes.ids());
     if let Some(tended) =
         engine.tended.as_ref().filter(|_| depth == Depth::Files && !engine.core.is_held_up())
@@ -104,40 +160,59 @@ pub(crate) async fn report(engine: &Arc<Engine>, depth: Depth) -> Result<Vec<Rec
 }
 
 /// Returns whether all checks have ended.
-async fn own_drives(engine: &Arc<Engine>, depth: Depth, timeout: Duration) -> bool {
-    let checks =
-        engine.volumes.open().into_iter().map(|volume| own_drive(engine, volume.id(), depth, timeout));
+async fn own_drives(engine: &Arc<Engine>, need: Need, timeout: Duration) -> bool {
+    let checks = engine.volumes.open().into_iter().map(|volume| {
+        let check = Box::pin(check(Arc::clone(engine), volume.id(), need.depth()));
+        need.run(engine, Target::Drive(volume.id(), need.depth()), timeout, check)
+    });
     !join_all(checks).await.contains(&false)
-}
-
-async fn own_drive(engine: &Arc<Engine>, id: VolumeId, depth: Depth, timeout: Duration) -> bool {
-    engine.probes.run(Target::Drive(id, depth), timeout, Box::pin(check(Arc::clone(engine), id, depth))).await
 }
 
 /// A volume that has lost files is closed, so it counts for no card. Its next check opens it, and corrects the ledger.
 async fn check(engine: Arc<Engine>, id: VolumeId, depth: Depth) {
     // Only a node that is stopping fails.
     let _ = super::check(Arc::clone(&engine), id).await;
-    if depth == Depth::Files
-        && let Some(volume) = engine.volumes.get(&id)
-        && let Ok(true) = volume.has_lost_files().await
+    let Some(volume) = engine.volumes.get(&id).filter(|_| depth == Depth::Files) else { return };
+    let begun = Instant::now();
+    if let Ok(true) = volume.has_lost_files().await
         && let Some(_turn) = engine.volumes.turn(&id).await
         && let Some(volume) = engine.volumes.get(&id)
     {
         let why = Unavailable::LostFiles(volume.dir().to_owned());
-        super::open::close(&engine, volume, &why.into()).await;
+        return super::open::close(&engine, volume, &why.into()).await;
+    }
+    check_permissions(&engine, &volume).await;
+    // The drive may have been unplugged during a long listing.
+    if begun.elapsed() > timing().drive_freshness {
+        let _ = super::check(Arc::clone(&engine), id).await;
     }
 }
 
 /// Returns the connected peers that did not confirm their drives in time.
-async fn peers(engine: &Arc<Engine>, depth: Depth, timeout: Duration) -> BTreeSet<NodeId> {
-    let connected = engine.core.ask(|node| node.connected().clone()).await.unwrap_or_default();
-    let checks = connected.into_iter().map(|peer| async move {
+async fn peers(engine: &Arc<Engine>, need: Need, timeout: Duration) -> BTreeSet<NodeId> {
+    let connected = engine.core.ask(|node| {
+        let with_kind = |peer: &NodeId| (*peer, node.computer_of(*peer) != *peer);
+        node.connected().iter().map(with_kind).collect::<Vec<_>>()
+    });
+    let depth = need.depth();
+    let checks = connected.await.unwrap_or_default().into_iter().map(|(peer, is_bucket)| async move {
+        let has_doubt = || engine.doubts.lock().contains_key(&(peer, depth));
+        if depth == Depth::Files && is_bucket && !has_doubt() && is_confirmed_for_question(engine, &peer) {
+            return None;
+        }
         let check = Box::pin(ask(Arc::clone(engine), peer, depth));
-        let has_ended = engine.probes.run(Target::Peer(peer, depth), timeout, check).await;
-        (!has_ended || engine.doubts.lock().contains_key(&(peer, depth))).then_some(peer)
+        let has_ended = need.run(engine, Target::Peer(peer, depth), timeout, check).await;
+        (!has_ended || has_doubt()).then_some(peer)
     });
     join_all(checks).await.into_iter().flatten().collect()
+}
+
+/// Whether the node of a bucket has passed a check that the current question may reuse. See [`asked_at`].
+fn is_confirmed_for_question(engine: &Engine, peer: &NodeId) -> bool {
+    let Ok(asked_ms) = ASKED_MS.try_with(|asked_ms| *asked_ms) else { return false };
+    let freshness_ms = timing().bucket_freshness.as_millis() as u64;
+    let begun_ms = engine.confirmed.lock().get(peer).copied();
+    begun_ms.is_some_and(|begun_ms| begun_ms > asked_ms && wall_millis().abs_diff(begun_ms) < freshness_ms)
 }
 
 /// The check that a `fetch` of these ids asks for.
@@ -154,6 +229,7 @@ fn ids_for(depth: Depth) -> &'static [RecordId] {
 
 /// Versions before 0.6 answer with no records: they check their drives every five seconds anyway.
 async fn ask(engine: Arc<Engine>, peer: NodeId, depth: Depth) {
+    let begun_ms = wall_millis();
     let request = Bytes::from(Request::Fetch(ids_for(depth).to_vec()).encode());
     let answer = tokio::select! {
         biased;
@@ -164,6 +240,9 @@ async fn ask(engine: Arc<Engine>, peer: NodeId, depth: Depth) {
         Some(Response::Records(records)) => {
             let _ = engine.core.mention(Event::Told(records)).await;
             engine.doubts.lock().remove(&(peer, depth));
+            if depth == Depth::Files {
+                engine.confirmed.lock().insert(peer, begun_ms);
+            }
         }
         Some(_) => {
             engine.doubts.lock().insert((peer, depth), Doubt::Unable);

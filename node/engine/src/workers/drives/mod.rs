@@ -35,8 +35,8 @@ use crate::context::Engine;
 use crate::driver::Stopped;
 use crate::tasks::{Job, Next, Tasks, Worker};
 
+pub use self::fresh::{asked_at, recount, refresh, refresh_fully, unable_to_report};
 pub(crate) use self::fresh::{check_presence, depth_asked, report};
-pub use self::fresh::{recount, refresh, refresh_fully, unable_to_report};
 pub use self::open::{Claim, eject, open, user_elsewhere};
 pub(crate) use self::tell::publish;
 
@@ -136,8 +136,12 @@ impl Worker for DriveCheck {
         }
         check(Arc::clone(&self.engine), self.id).await?;
         self.look_for_deleted_shards().await;
-        // No signal tells that a drive was plugged in.
-        let is_missed = matches!(self.engine.volumes.all().get(&self.id), Some((_, State::Unavailable(_))));
+        // No signal reports that a drive was plugged in, or that its permissions were fixed.
+        let is_missed = match self.engine.volumes.all().get(&self.id) {
+            Some((_, State::Open(volume))) => volume.fault().is_some(),
+            Some((_, State::Unavailable(_))) => true,
+            Some((_, State::Opening)) | None => false,
+        };
         // Versions before 0.6 ask for no check before they call a card safe.
         let is_mixed = self
             .engine
@@ -180,6 +184,7 @@ async fn check(engine: Arc<Engine>, id: VolumeId) -> Result<(), Stopped> {
         None => seek(&engine, id).await?,
     }
     let Some(volume) = engine.volumes.get(&id) else { return Ok(()) };
+    intake::retry_unreadable(&engine, &volume).await;
     // Within the turn, or this could overwrite the record of an eject.
     tell::volume(&engine, &volume).await?;
     drop(turn);

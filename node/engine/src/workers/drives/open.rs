@@ -95,7 +95,7 @@ pub(super) async fn miss(engine: &Arc<Engine>, id: VolumeId, why: &DriveError) {
     if engine.volumes.set_unavailable(id, why.notice()) {
         tracing::warn!(volume = %id, "a volume is unavailable, nothing on it is given up: {why}");
     }
-    tell::absent(engine, id, travels(why)).await;
+    tell::absent(engine, id, travels(why), why.is_denied()).await;
 }
 
 /// The open volume, what the ledger says it holds, and how its files compare.
@@ -122,7 +122,7 @@ pub(super) async fn close(engine: &Arc<Engine>, volume: Arc<FsVolume>, why: &Dri
     let id = volume.id();
     engine.volumes.set_unavailable(id, why.notice());
     engine.core.tell(Event::VolumeGone(id)).await;
-    tell::absent(engine, id, travels(why)).await;
+    tell::absent(engine, id, travels(why), why.is_denied()).await;
     drop(tokio::spawn(async move { volume.let_go().await }));
 }
 

@@ -10,7 +10,7 @@ use safelight_drive::FsVolume;
 use safelight_drive::folder::marker::Marker;
 use safelight_proto::id::VolumeId;
 use safelight_proto::limit;
-use safelight_proto::record::{Body, Leaver, Retired, VolumeInfo};
+use safelight_proto::record::{Body, Leaver, Retired, VolumeFault, VolumeInfo};
 
 use super::strays::has_strays;
 use crate::context::Engine;
@@ -23,16 +23,19 @@ const ROOM_CHANGE: u64 = 100;
 const KEPT_FREE: u64 = 20;
 
 /// Tells everyone that a volume of this node cannot be found, and since when. Nothing on it is given up by that.
-pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool) {
+pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool, is_denied: bool) {
     let me = engine.me;
     let said =
         engine.core.ask(move |node| node.manifest().volume(&id).map(|(host, info)| (host, info.clone())));
     if let Ok(Some((host, info))) = said.await
         && host == me
-        && info.absent == 0
+        && (info.absent == 0 || is_denied && info.fault.is_none())
     {
         let site = info.site.clone().filter(|_| travels);
-        let absent = VolumeInfo { absent: wall_millis().max(2), site, ..info };
+        let since = if info.absent == 0 { wall_millis().max(2) } else { info.absent };
+        // The fault lasts until the volume opens again: unplugging does not make it readable.
+        let fault = is_denied.then_some(VolumeFault::AccessDenied);
+        let absent = VolumeInfo { absent: since, site, fault, ..info };
         // A node that is stopping says it at its next start.
         let _ = engine.core.settle(Event::Say(vec![Body::from(absent)])).await;
     }
@@ -72,6 +75,7 @@ pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Resu
         waits: 0,
         has_strays,
         bucket: None,
+        fault: volume.fault(),
     };
     publish(engine, info, volume.capacity().is_some()).await
 }

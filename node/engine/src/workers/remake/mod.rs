@@ -26,7 +26,7 @@ use super::bucket::Parts;
 use crate::context::Engine;
 use crate::fetch::originals::Resealer;
 use crate::fetch::{Fault, Feed, Proof, ReadPriority, RollSources, Source, Spans, open, roll_sources};
-use crate::transfer::set_aside;
+use crate::transfer::unreadable::recheck;
 
 /// Sources that fail are left out of the next attempt; so many attempts are made, and one more after a passing fault.
 const ATTEMPTS: usize = 4;
@@ -114,7 +114,7 @@ async fn try_remake(
                 && source.here
                 && let Some(volume) = engine.volumes.get(&source.volume)
             {
-                set_aside(engine, &volume, source.hash).await;
+                recheck(engine, &volume, source.hash).await;
             }
             // Two nodes that have dialled each other lose their connection for a moment.
             if matches!(fault, Fault::Passing(_)) && std::mem::take(&mut is_first_hiccup) {

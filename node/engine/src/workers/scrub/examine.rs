@@ -8,6 +8,7 @@ use safelight_proto::id::VolumeId;
 
 use crate::context::Engine;
 use crate::transfer;
+use crate::transfer::unreadable::withdraw_unreadable;
 
 /// Result of verifying a shard.
 #[derive(Debug, PartialEq, Eq)]
@@ -20,7 +21,7 @@ pub enum Finding {
     Gone,
     /// It was not read to its end: the volume was closed, or somebody said stop.
     Stopped,
-    /// It could not be judged, and why: the system failed at it, and said nothing of the medium.
+    /// It could not be read, for a reason other than the medium. It stays in place, and does not count until it is read again.
     Unread(Notice),
 }
 
@@ -33,21 +34,26 @@ pub async fn examine(
     step: impl FnMut(u64) -> bool + Send + 'static,
 ) -> Result<Finding, DriveError> {
     let Some(open) = engine.volumes.get(&volume) else { return Ok(Finding::Stopped) };
-    let suspect = match sort(open.verify_stepwise(shard.hash, step).await)? {
-        Finding::Bad => !is_given_up(engine, volume, shard).await,
+    match sort(&open.verify_stepwise(shard.hash, step).await)? {
+        Finding::Bad | Finding::Unread(_) if is_given_up(engine, volume, shard).await => {
+            return Ok(Finding::Gone);
+        }
+        Finding::Bad | Finding::Unread(_) => {}
         other => return Ok(other),
-    };
-    if !suspect {
-        return Ok(Finding::Gone);
     }
-    // Once more before it is taken for damage: a cable or the memory may have been at fault, not the medium.
-    match sort(open.verify(shard.hash).await)? {
-        Finding::Bad => {}
-        Finding::Good => {
+    // Once more before it stops counting: a cable or the memory may have been at fault, not the medium.
+    let again = open.verify(shard.hash).await;
+    match (sort(&again)?, &again) {
+        (Finding::Bad, _) => {}
+        (Finding::Good, _) => {
             tracing::warn!(volume = %volume, shard = %shard.hash.short(), "a shard was read wrong once and right after that");
             return Ok(Finding::Good);
         }
-        other => return Ok(other),
+        (unread @ Finding::Unread(_), Err(error)) => {
+            withdraw_unreadable(engine, &open, shard.hash, error).await;
+            return Ok(unread);
+        }
+        (other, _) => return Ok(other),
     }
     tracing::warn!(volume = %volume, roll = %shard.roll.short(), index = shard.index, "a shard is bad; it is moved aside");
     match transfer::set_aside(engine, &open, shard.hash).await {
@@ -59,15 +65,15 @@ pub async fn examine(
     }
 }
 
-fn sort<T>(verified: Result<T, DriveError>) -> Result<Finding, DriveError> {
+fn sort<T>(verified: &Result<T, DriveError>) -> Result<Finding, DriveError> {
     match verified {
         Ok(_) => Ok(Finding::Good),
         Err(DriveError::Damaged(_) | DriveError::NotHere(_) | DriveError::ReadBack { .. }) => {
             Ok(Finding::Bad)
         }
         Err(DriveError::Refused(_)) => Ok(Finding::Stopped),
-        Err(DriveError::Io { source, .. }) if is_fault_of_medium(&source) => Ok(Finding::Bad),
-        Err(error @ DriveError::Unavailable(_)) => Err(error),
+        Err(DriveError::Io { source, .. }) if is_fault_of_medium(source) => Ok(Finding::Bad),
+        Err(error @ DriveError::Unavailable(why)) if !error.is_failed_read() => Err(why.clone().into()),
         Err(error) => Ok(Finding::Unread(error.notice())),
     }
 }

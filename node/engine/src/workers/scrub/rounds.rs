@@ -179,7 +179,8 @@ async fn begin(
 /// Writes a round that came to its end, and tells everyone.
 pub async fn finish(engine: &Arc<Engine>, volume: VolumeId, round: &Round, unread: u64) -> Result<()> {
     save(engine, volume, round).await?;
-    if round.shards > 0 && unread == 0 {
+    let has_unreadable = engine.volumes.get(&volume).is_some_and(|open| open.unreadable().is_some());
+    if round.shards > 0 && unread == 0 && !has_unreadable {
         tracing::info!(%volume, shards = round.shards, bad = round.bad, "every shard was verified");
         let body = Body::Scrubbed(Scrubbed { volume, shards: round.shards, bad: round.bad });
         engine.core.tell(Event::Say(vec![body])).await;

@@ -87,6 +87,9 @@ pub fn drive_name(drive: &VolumeDoc) -> String {
 
 fn drive_state(drive: &VolumeDoc) -> (Tone, &'static str) {
     match drive.state {
+        VolumeState::Ok | VolumeState::Full | VolumeState::Unavailable if drive.problem.is_some() => {
+            (Tone::Risk, "cannot be read")
+        }
         VolumeState::Ok => (Tone::Safe, "working"),
         VolumeState::Full => (Tone::Risk, "full"),
         VolumeState::ReadOnly => (Tone::Risk, "read-only"),
