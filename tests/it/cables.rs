@@ -4,6 +4,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -19,7 +20,13 @@ use crate::words;
 struct Lan {
     folder: TempDir,
     machines: Vec<Machine>,
+    /// Whether nodes take places as declared.
+    is_rehearsal: bool,
+    _turn: MutexGuard<'static, ()>,
 }
+
+/// The tests of one process would share the names of their namespaces.
+static TURN: Mutex<()> = Mutex::new(());
 
 struct Machine {
     name: &'static str,
@@ -46,7 +53,12 @@ fn space(name: &str) -> String {
 impl Lan {
     fn new(names: &[&'static str]) -> Result<Self, String> {
         let folder = tempfile::Builder::new().prefix("safelight-it-").tempdir();
-        let mut lan = Self { folder: folder.map_err(|error| error.to_string())?, machines: Vec::new() };
+        let mut lan = Self {
+            folder: folder.map_err(|error| error.to_string())?,
+            machines: Vec::new(),
+            is_rehearsal: true,
+            _turn: TURN.lock().unwrap_or_else(PoisonError::into_inner),
+        };
         let switch = space("switch");
         system(&format!("ip netns add {switch}"))?;
         system(&format!("ip -n {switch} link add lan type bridge"))?;
@@ -94,6 +106,9 @@ impl Lan {
                 Some(value) => inside.env(key, value),
                 None => inside.env_remove(key),
             };
+        }
+        if !self.is_rehearsal {
+            inside.env_remove("SAFELIGHT_TRUST_DECLARED");
         }
         inside.stdin(Stdio::null());
         inside
@@ -189,4 +204,34 @@ fn nodes_behind_pulled_cables_are_away_and_a_laptop_that_moved_is_found() {
     lan.until("cloud", "it knows, too, that nobody hears it", |nodes| is(nodes, "studio", "away"));
     lan.mend();
     lan.until("studio", "all are back", |nodes| others.iter().all(|name| is(nodes, name, "online")));
+}
+
+#[test]
+fn the_owner_is_asked_about_a_computer_of_another_place_on_her_network() {
+    let mut lan = match Lan::new(&["studio", "nas"]) {
+        Ok(lan) => lan,
+        Err(why) => return skip(&["bridge"], format!("there is no network to discover on: {why}")),
+    };
+    lan.is_rehearsal = false;
+    let phrase = lan.place("phrase.txt");
+    let drive = volume(&lan.place("studio-drive"));
+    let init =
+        words!["init", "--name", "studio", "--site", "studio", "--volume", drive, "--phrase-out", phrase];
+    lan.ask("studio", &init).done();
+    lan.start("studio");
+    let code = lan.ask("studio", &words!["invite"]).done()["code"].as_str().expect("a code").to_owned();
+    let drive = volume(&lan.place("nas-drive"));
+    lan.ask("nas", &words!["join", code, "--name", "nas", "--site", "friend", "--volume", drive]).done();
+    lan.start("nas");
+
+    let is_asked = || {
+        lan.ask("studio", &words!["status"]).json()["warnings"].to_string().contains("moved --travels nas")
+    };
+    lan.until("studio", "the owner is asked", |_| is_asked());
+    for answer in ["--not-yet", "--vpn", "--travels"] {
+        lan.ask("studio", &words!["moved", "nas", answer]).done();
+        assert!(!is_asked(), "{answer}");
+        lan.ask("studio", &words!["moved", "nas"]).done();
+        assert!(is_asked(), "it has not left the network");
+    }
 }

@@ -117,6 +117,7 @@ commands! {
     VolumeAdd(volume::add::VolumeAdd),
     VolumeEject(volume::VolumeEject),
     VolumeLost(volume::VolumeLost),
+    VolumeKeep(volume::VolumeKeep),
     VolumeRetire(volume::VolumeRetire),
     BucketAdd(bucket::add::BucketAdd),
     BucketSet(bucket::BucketSet),

@@ -1,11 +1,16 @@
-//! `moved`: says that a node which was filled elsewhere has arrived at its own site.
+//! `moved`: says where a computer is that was filled elsewhere, or was seen on the network of another place.
 
 use std::sync::Arc;
 
-use safelight_common::{Explain, Failure, Notice, Outcome, Reporter, Step};
+use safelight_common::notice::public;
+use safelight_common::{Explain, Failure, Notice, Outcome, Reporter, Step, notice};
 use safelight_core::event::Event;
+use safelight_core::node::Node;
 use safelight_engine::resolve::node_named;
-use safelight_proto::record::{Body, Seeding};
+use safelight_engine::rights::studio_only;
+use safelight_proto::id::NodeId;
+use safelight_proto::record::{Body, Explanation, Seeding};
+use safelight_proto::vocabulary::Site;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -14,26 +19,85 @@ use crate::app::App;
 use crate::nodes::NodesDoc;
 use crate::status::{Shoots, snapshot};
 
-/// Declares that a node stands at its own site from now on.
+/// Declares that a node stands at its own site from now on, or why it was seen at another.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Moved {
     /// By name or id.
     pub node: String,
+    /// Unset if it has arrived at its own site.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub instead: Option<NotMoved>,
+}
+
+/// Why a computer was on the network of another place.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum NotMoved {
+    /// It is used at both places.
+    Travels,
+    /// It is being filled there, and moves later.
+    NotYet,
+    /// The network is a VPN.
+    Vpn,
 }
 
 impl Action for Moved {
     type Document = NodesDoc;
 
-    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NodesDoc>, Failure> {
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<NodesDoc>, Failure> {
         let id = node_named(&app.engine, &self.node).await?;
-        if app.engine.core.ask(move |node| node.manifest().seeding_at(&id)).await?.is_none() {
-            return Err(MovedError::IsAtItsPlace { node: self.node }.into());
+        if self.instead.is_some() {
+            studio_only(&app.engine, "say where a computer is")?;
         }
-        app.engine.core.settle(Event::Say(vec![Body::Seeding(Seeding::new(id, None))])).await?;
+        let name = self.node.clone();
+        let has_arrived = self.instead.is_none();
+        let record = app.engine.core.ask(move |node| self.record(node, id)).await??;
+        app.engine.core.settle(Event::Say(vec![Body::Seeding(record)])).await?;
+        if has_arrived && let Some(site) = app.engine.core.ask(move |node| seen_at(node, id)).await? {
+            reporter.notice(notice!(
+                "{} is still on the same network as a computer at {}. It counts as being there until it has left.",
+                public(&name),
+                public(&site)
+            ));
+        }
         let mut nodes = snapshot(app, Shoots::None).await?.nodes;
         nodes.retain(|node| node.id == id.to_string());
         Ok(Outcome::done(NodesDoc { nodes }))
     }
+}
+
+impl Moved {
+    fn record(self, node: &Node, id: NodeId) -> Result<Seeding, MovedError> {
+        let seeding_at = node.manifest().seeding_at(&id);
+        let seen_at = seen_at(node, id);
+        let is_explained = node.manifest().explanation(&id).is_some();
+        let explained =
+            |explanation| Seeding { node: id, at: seeding_at.clone(), explanation: Some(explanation) };
+        match self.instead {
+            Some(NotMoved::Travels) => Ok(explained(Explanation::Travels)),
+            Some(NotMoved::Vpn) => Ok(explained(Explanation::Vpn)),
+            Some(NotMoved::NotYet) if seeding_at.is_some() || seen_at.is_some() => {
+                Ok(Seeding::new(id, seeding_at.or(seen_at)))
+            }
+            None if seeding_at.is_some() || seen_at.is_some() || is_explained => Ok(Seeding::new(id, None)),
+            Some(NotMoved::NotYet) | None => Err(MovedError::IsAtItsPlace { node: self.node }),
+        }
+    }
+}
+
+/// The site of a computer that `id` has met. Where there are several, that of the oldest member: a new NAS is filled at the
+/// studio, also if a laptop from elsewhere is there, too.
+fn seen_at(node: &Node, id: NodeId) -> Option<Site> {
+    let others = node.meetings().into_iter().filter_map(|meeting| {
+        if meeting.visitor == id {
+            Some((meeting.host, meeting.host_site))
+        } else {
+            (meeting.host == id).then_some((meeting.visitor, meeting.visitor_site))
+        }
+    });
+    let oldest =
+        others.reduce(|one, other| if node.newer_member(one.0, other.0) == one.0 { other } else { one });
+    oldest.map(|(_, site)| site)
 }
 
 /// Why nothing has moved.

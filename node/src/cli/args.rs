@@ -174,8 +174,8 @@ pub enum Verb {
     Guests(guests::GuestsArgs),
     /// End the client links and sign-ins of all studios, if somebody else may have a studio's data
     Lockout,
-    /// Say that a computer which was filled elsewhere has arrived at its place
-    Moved(retire::NodeArg),
+    /// Say that a computer has arrived at its place, or why it was seen at another
+    Moved(retire::MovedArgs),
     /// What would happen if drives came, left or were lost? Changes nothing
     #[command(subcommand)]
     Plan(plan::PlanVerb),

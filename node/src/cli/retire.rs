@@ -1,7 +1,7 @@
 //! `retire` and `moved`: computers that leave in order, or have arrived.
 
 use clap::Args;
-use safelight_commands::moved::Moved;
+use safelight_commands::moved::{Moved, NotMoved};
 use safelight_commands::retire::Retire;
 use safelight_common::Failure;
 
@@ -9,7 +9,7 @@ use super::args::GlobalArgs;
 use super::output::Shown;
 use super::{nodes, values, volumes};
 
-/// `retire`, `moved`
+/// `retire`
 #[derive(Debug, Args)]
 pub struct NodeArg {
     /// The computer, by name or id
@@ -21,6 +21,26 @@ pub fn retire(args: NodeArg, global: &GlobalArgs) -> Result<Shown, Failure> {
     global.ask(Retire { node: args.node }, volumes::page)
 }
 
-pub fn moved(args: NodeArg, global: &GlobalArgs) -> Result<Shown, Failure> {
-    global.ask(Moved { node: args.node }, nodes::page)
+/// `moved`
+#[derive(Debug, Args)]
+pub struct MovedArgs {
+    /// The computer, by name or id
+    #[arg(value_parser = values::name)]
+    node: String,
+    /// It is used at several places, and counts as lost with any of them
+    #[arg(long, group = "instead")]
+    travels: bool,
+    /// It is being filled where it was seen, and moves later
+    #[arg(long, group = "instead")]
+    not_yet: bool,
+    /// It only seems to be at another place, because of a VPN
+    #[arg(long, group = "instead")]
+    vpn: bool,
+}
+
+pub fn moved(args: MovedArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    let flags =
+        [(args.travels, NotMoved::Travels), (args.not_yet, NotMoved::NotYet), (args.vpn, NotMoved::Vpn)];
+    let instead = flags.into_iter().find_map(|(is_set, answer)| is_set.then_some(answer));
+    global.ask(Moved { node: args.node, instead }, nodes::page)
 }

@@ -4,7 +4,7 @@ use clap::{Subcommand, ValueHint};
 
 use safelight_commands::verify::Verify;
 use safelight_commands::volume::add::VolumeAdd;
-use safelight_commands::volume::{VolumeEject, VolumeGoneDoc, VolumeLost, VolumeRetire};
+use safelight_commands::volume::{VolumeEject, VolumeGoneDoc, VolumeKeep, VolumeLost, VolumeRetire};
 use safelight_common::units::plain;
 use safelight_common::{Failure, Verdict};
 
@@ -35,6 +35,11 @@ pub enum VolumeVerb {
         /// Its folder or id
         volume: String,
     },
+    /// Say that a drive that does not answer will be back, and that a new one does not replace it
+    Keep {
+        /// Its folder or id
+        volume: String,
+    },
     /// Check a drive that is back from its travels
     Checkin {
         /// Its folder or id
@@ -54,6 +59,7 @@ pub fn volume(verb: VolumeVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
         }
         VolumeVerb::Eject { volume } => global.ask(VolumeEject { volume: volume_name(volume)? }, ejected),
         VolumeVerb::Lost { volume } => global.ask(VolumeLost { volume: volume_name(volume)? }, lost),
+        VolumeVerb::Keep { volume } => global.ask(VolumeKeep { volume: volume_name(volume)? }, volumes::page),
         VolumeVerb::Checkin { volume } => {
             global.ask(Verify { volume: Some(volume_name(volume)?) }, verify::page)
         }

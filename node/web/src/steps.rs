@@ -25,6 +25,9 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         | RemoveWithPhrase { .. }
         | RemoveStolen { .. }
         | Retire => ("See your places", "/places"),
+        Travels { .. } | NotMovedYet { .. } | OnVpn { .. } | KeepVolume { .. } => {
+            ("Answer the question", "/places")
+        }
         Volumes
         | RetireVolume
         | EjectVolume

@@ -11,6 +11,7 @@ mod looking;
 mod network;
 mod pages;
 mod phones;
+mod questions;
 mod setup;
 mod typed;
 mod upload;

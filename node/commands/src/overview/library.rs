@@ -19,7 +19,9 @@ use super::local::Local;
 use super::nodes::assessed_nodes;
 use super::transfers::{carriers, carriers_under_way, closed_hours, offers, pauses, transfers};
 use super::volumes::volumes;
-use super::{certificates, concerns, elsewhere, links, members, moves, shoot, silence, versions, warnings};
+use super::{
+    certificates, concerns, elsewhere, links, members, moves, questions, shoot, silence, versions, warnings,
+};
 use crate::app::{App, Moves};
 use crate::board::Row;
 
@@ -113,6 +115,7 @@ pub fn status(
     // A full disk comes first, because the rest may follow from it.
     let mut all_warnings = Vec::from_iter(home.as_ref().and_then(home_disk::warning));
     all_warnings.extend(concerns::remedies(node, &gathered, &assessment));
+    all_warnings.extend(questions::warnings(node, verdict));
     all_warnings.extend(warnings::warnings(node, &sight.judged, local));
     all_warnings.extend(leavers.warnings);
     all_warnings.extend(warnings::full(node, local, &volumes, verdict));

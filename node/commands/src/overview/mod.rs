@@ -19,6 +19,7 @@ pub mod newcomers;
 pub mod nodes;
 pub(crate) mod orphans;
 pub mod parcels;
+pub mod questions;
 mod shoot;
 mod silence;
 mod transfers;

@@ -63,7 +63,9 @@ impl Action for Plan {
                     ("add", added(node, wanted, site.as_deref(), worker.trust_declared)?)
                 }
                 Supposed::Lose(target) => {
-                    ("lose", WhatIf { lost: volumes_of(node, &here, target)?, ..WhatIf::default() })
+                    let mut lost = volumes_of(node, &here, target)?;
+                    lost.extend(visitors_of(node, target));
+                    ("lose", WhatIf { lost, ..WhatIf::default() })
                 }
                 Supposed::Retire(target) => {
                     ("retire", WhatIf { leaving: volumes_of(node, &here, target)?, ..WhatIf::default() })
@@ -141,6 +143,18 @@ fn newcomer(text: &str) -> Result<Newcomer, Failure> {
         domain: Some(device.identity(arg.drive.as_ref().and_then(Option::as_ref))),
         arg,
     })
+}
+
+/// The volumes of other sites that a fire at `target` may take, too.
+fn visitors_of(node: &Node, target: &Target) -> Vec<VolumeId> {
+    let Target::Site(name) = target else { return Vec::new() };
+    let site = Site::new(name);
+    let topology = node.topology();
+    let visitors = topology
+        .volumes()
+        .iter()
+        .filter(|view| site.as_ref().is_some_and(|site| view.also_at.contains(site)));
+    visitors.map(|view| view.id).collect()
 }
 
 /// The question what came of `wanted` at `site`: on the node that stands there, else on a new one.

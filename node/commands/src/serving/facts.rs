@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use safelight_common::{Failure, Signal};
+use safelight_common::{Failure, Signal, Verdict};
 use safelight_core::place::RollView;
 use safelight_engine::settings::web::WebSettings;
 use safelight_engine::tasks::Worker;
@@ -20,6 +20,7 @@ use safelight_proto::vocabulary::Role;
 
 use crate::app::App;
 use crate::board::Row;
+use crate::overview::questions::Questions;
 use crate::takeover::TakeoverDoc;
 
 /// Signals changes of records and connections.
@@ -111,6 +112,17 @@ pub async fn name_of(engine: &Engine, id: NodeId) -> Result<String, Failure> {
 /// The place at which a computer is being filled before it moves to its own.
 pub async fn seeding_at(engine: &Engine, id: NodeId) -> Result<Option<String>, Failure> {
     Ok(engine.core.ask(move |node| Some(node.manifest().seeding_at(&id)?.to_string())).await?)
+}
+
+/// The other places at which a computer has been seen.
+pub async fn also_at(engine: &Engine, id: NodeId) -> Result<Vec<String>, Failure> {
+    let sites = engine.core.ask(move |node| node.visited_sites().remove(&id)).await?;
+    Ok(sites.iter().flatten().map(ToString::to_string).collect())
+}
+
+/// The open questions to the owner, given the library's verdict.
+pub async fn questions(engine: &Engine, verdict: Verdict) -> Result<Questions, Failure> {
+    Ok(engine.core.ask(move |node| Questions::of(node, verdict)).await?)
 }
 
 /// The place of whoever came in with an invite's code.

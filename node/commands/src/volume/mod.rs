@@ -115,6 +115,30 @@ impl Action for VolumeLost {
     }
 }
 
+/// Says that a silent volume has not been replaced by one that was added since, so that it is trusted again.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct VolumeKeep {
+    /// Which.
+    pub volume: VolumeName,
+}
+
+impl Action for VolumeKeep {
+    type Document = VolumesDoc;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
+        let here = app.engine.volumes.all();
+        let name = app.engine.volumes.resolve(self.volume).await;
+        let id = app.engine.core.ask(move |node| find_volume(node, &here, &name)).await??;
+        let asked = app.engine.core.ask(move |node| (node.manifest().host_of(&id), node.keep_records(&id)));
+        let (host, records) = asked.await?;
+        if host != Some(app.engine.me) {
+            rights::studio_only(&app.engine, "vouch for a drive of another computer")?;
+        }
+        app.engine.core.settle(Event::Say(records)).await?;
+        chosen(app, &BTreeSet::from([id])).await
+    }
+}
+
 /// Lets a volume leave, once it is emptied.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct VolumeRetire {

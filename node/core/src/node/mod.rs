@@ -190,7 +190,11 @@ impl Router {
             Event::Join { from, request, token } => {
                 self.invites.join(&mut state.context(), from, request, token)
             }
-            Event::Say(bodies) => state.say(bodies),
+            Event::Say(bodies) => {
+                state.say(bodies);
+                // An arrival voids the meetings of a computer, which may still be here.
+                state.publish_neighbours();
+            }
             Event::SayAs(key, bodies) => state.say_as(&key, bodies),
             Event::Remove { node, authority, confirmed } => {
                 state.remove_computer(node, authority.as_deref(), &confirmed)

@@ -24,6 +24,8 @@ pub struct Source {
     /// What people call that node.
     pub name: String,
     pub site: Site,
+    /// Other sites that it would be lost with.
+    pub also_at: BTreeSet<Site>,
     /// On an open volume of this node.
     pub here: bool,
     pub distance: Distance,
@@ -41,6 +43,13 @@ pub struct Source {
     pub reached_ms: u64,
     /// The record by which its holder says that it has it.
     pub claim: Option<RecordId>,
+}
+
+impl Source {
+    /// Whether the loss of `sites` would take this shard.
+    pub fn is_lost_with<'a>(&self, sites: impl IntoIterator<Item = &'a Site>) -> bool {
+        sites.into_iter().any(|site| *site == self.site || self.also_at.contains(site))
+    }
 }
 
 /// Which of the shards that may be used are read.
@@ -145,6 +154,7 @@ fn source(
             _ => node.last_answer(&host).unwrap_or(0),
         },
         site,
+        also_at: view.also_at(&volume),
         here,
         within_reach: match here {
             true => node.ledger().get(&volume).is_some_and(|shards| shards.contains_key(&hash)),
@@ -230,7 +240,7 @@ impl RollSources {
         for source in coding.shards.iter().filter(|source| !have.contains(&source.index)) {
             let place = format!("{} ({})", source.name, source.site.name());
             match () {
-                () if without.contains(&source.site) => left_out.insert(source.site.name().to_owned()),
+                () if source.is_lost_with(without) => left_out.insert(source.site.name().to_owned()),
                 () if source.is_absent => absent.insert(place),
                 () if !source.within_reach => silent.insert(place),
                 () => failed.insert(place),
@@ -269,6 +279,7 @@ mod tests {
             node: NodeId([index; 32]),
             name: site.into(),
             site: Site::new(site).unwrap(),
+            also_at: BTreeSet::new(),
             here: near,
             distance: if near { Distance::Here } else { Distance::Vault },
             reached_ms: u64::MAX,

@@ -71,7 +71,7 @@ impl SourceFailures {
                 .until
                 .is_some_and(|until| until <= Instant::now() || trouble.was_absent && !source.is_absent)
         });
-        well && self.answers(source) && !self.without.contains(&source.site)
+        well && self.answers(source) && !source.is_lost_with(&self.without)
     }
 
     /// Whether the source's node is not silent. A silent one is asked again as soon as it is heard.
@@ -82,7 +82,7 @@ impl SourceFailures {
     /// Whether a source may be read some day.
     fn may_later(&self, source: &Source) -> bool {
         let trouble = self.known.get(&(source.volume, source.hash));
-        trouble.is_none_or(|trouble| trouble.until.is_some()) && !self.without.contains(&source.site)
+        trouble.is_none_or(|trouble| trouble.until.is_some()) && !source.is_lost_with(&self.without)
     }
 
     /// Why a roll with these sources cannot be read now.

@@ -45,6 +45,8 @@ fn every_line_of_the_contract() {
         "volume checkin 0a1b2c",
         "retire tom",
         "moved tom",
+        "moved tom --not-yet",
+        "volume keep 0a1b2c",
         "ingest /card /other --shoot wedding --wait safe",
         "status",
         "status wedding --json",

@@ -72,6 +72,8 @@ struct Peer {
     compared: Option<u64>,
     /// Sessions that have ended since it connected, well or not.
     tries: u8,
+    /// It is declared lost, and has been asked since.
+    probed: bool,
     asked: Option<(Question, Phase)>,
 }
 
@@ -93,7 +95,8 @@ impl Exchange {
     pub(crate) fn meet(&mut self, cx: &mut Context<Self>, peer: NodeId) {
         self.follow_up(cx);
         let due = cx.now().steady + if cx.id() < peer { 0 } else { YIELD_MS };
-        self.peers.insert(peer, Peer { due, patient: false, compared: None, tries: 0, asked: None });
+        self.peers
+            .insert(peer, Peer { due, patient: false, compared: None, tries: 0, probed: false, asked: None });
     }
 
     /// Where this node has said something new, no session waits for long. To be called before a session is put off.
@@ -113,10 +116,14 @@ impl Exchange {
 
     /// On a studio, asks connected members that were declared lost at once. Only an answer revokes the loss.
     pub(crate) fn probe_lost(&mut self, state: &State) {
-        let idle = self.peers.iter_mut().filter(|(_, peer)| peer.asked.is_none());
-        for (_, peer) in idle.filter(|(id, _)| state.manifest().is_lost(id) && state.am_studio()) {
-            peer.due = peer.due.min(state.now().steady);
-            peer.patient = false;
+        for (id, peer) in self.peers.iter_mut().filter(|(_, peer)| peer.asked.is_none()) {
+            let is_lost = state.manifest().is_lost(id) && state.am_studio();
+            // Only once: a loss with a forged date cannot be revoked.
+            if is_lost && !peer.probed {
+                peer.due = peer.due.min(state.now().steady);
+                peer.patient = false;
+            }
+            peer.probed = is_lost;
         }
     }
 

@@ -1,5 +1,6 @@
 //! Where a node gets shards at the least cost in line time and fees: from a holder, or by making them from nearer ones.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, RollId, VolumeId};
@@ -18,6 +19,7 @@ pub struct Viewpoint<'a> {
     is_bucket: bool,
     site: Option<Site>,
     studio_sites: BTreeSet<&'a Site>,
+    visited: OnceCell<BTreeMap<NodeId, BTreeSet<Site>>>,
 }
 
 /// The shards that others are made from.
@@ -32,7 +34,14 @@ impl State {
     pub fn viewpoint(&self, node: NodeId) -> Viewpoint<'_> {
         let computer = self.computer_of(node);
         let (site, studio_sites) = (self.manifest().stands_at(&computer), self.studio_sites());
-        Viewpoint { state: self, computer, is_bucket: computer != node, site, studio_sites }
+        Viewpoint {
+            state: self,
+            computer,
+            is_bucket: computer != node,
+            site,
+            studio_sites,
+            visited: OnceCell::new(),
+        }
     }
 
     pub(crate) fn studio_sites(&self) -> BTreeSet<&Site> {
@@ -52,6 +61,14 @@ impl Viewpoint<'_> {
     pub fn locate(&self, volume: &VolumeId) -> Option<(Distance, NodeId)> {
         let (host, info) = self.state.manifest().volume(volume)?;
         Some((if info.bucket.is_some() { Distance::Bucket } else { self.distance(&host) }, host))
+    }
+
+    /// The sites besides its own that `volume` would be lost with.
+    pub fn also_at(&self, volume: &VolumeId) -> BTreeSet<Site> {
+        let visited = self.visited.get_or_init(|| self.state.visited_sites());
+        let of_visitor = self.state.manifest().volume(volume).filter(|(host, _)| visited.contains_key(host));
+        let view = of_visitor.and_then(|(host, info)| self.state.volume_view(host, info, visited));
+        view.map(|view| view.also_at).unwrap_or_default()
     }
 
     /// How far away the drives of a computer are.

@@ -4,12 +4,11 @@ use axum::Router;
 use axum::extract::Path;
 use axum::routing::get;
 use maud::{Markup, html};
-use safelight_commands::moved::Moved;
 use safelight_commands::nodes::address::NodeAddress;
 use safelight_commands::serving::facts;
 use safelight_commands::volume::{VolumeEject, VolumeGoneDoc};
+use safelight_common::VolumeName;
 use safelight_common::units::moment;
-use safelight_common::{Verdict, VolumeName};
 
 use super::{about_computer, about_drive, computer_state, drive_name, drive_state, own, room};
 use crate::dashboard::Routes;
@@ -20,13 +19,9 @@ use crate::fields::Fields;
 use crate::widgets::{Tone, answer, badge, heading};
 
 pub fn routes() -> Routes {
-    let moved = act(|fields| {
-        Ok(Task::new("Noting the move", "/places", Moved { node: fields.required("computer")? }))
-    });
     Router::new()
         .route("/places/computer/{id}", get(computer))
         .route("/places/drive/{id}", get(drive))
-        .route("/places/moved", moved)
         .route("/places/address", act(new_address))
         .route("/places/eject", act(eject))
 }
@@ -55,8 +50,9 @@ async fn computer(page: Page, Path(id): Path<String>) -> Shown {
     let node = status.nodes.iter().find(|node| node.id == id).ok_or(WebError::NoSuchPage)?;
     let query = format!("computer={id}");
     let is_other = id != page.app().me().to_string();
-    let stands_at =
-        facts::seeding_at(page.app().engine(), id.parse().map_err(|_| WebError::NoSuchPage)?).await?;
+    let node_id = id.parse().map_err(|_| WebError::NoSuchPage)?;
+    let stands_at = facts::seeding_at(page.app().engine(), node_id).await?;
+    let also_at = facts::also_at(page.app().engine(), node_id).await?;
     let body = html! {
         (heading(&node.name, html! { (badge(computer_state(node))) " At " (node.site) ". " (about_computer(&page, node)) }))
         @if page.may_decide() {
@@ -64,6 +60,11 @@ async fn computer(page: Page, Path(id): Path<String>) -> Shown {
                 section.card.stack.hint {
                     p { "It is being filled at " (place) ", and counts as standing there until it has moved." }
                     (page.button("It has moved to its place", "/places/moved", &[("computer", &id)]))
+                }
+            } @else if !also_at.is_empty() {
+                section.card.stack.hint {
+                    p { "It was on the same network as a computer at " (also_at.join(" and ")) ", so it also counts as being there." }
+                    (page.button("That is over", "/places/moved", &[("computer", &id)]))
                 }
             }
             @if is_other && node.role == "studio" { (super::super::moving::replace_button(&page, node)) }

@@ -6,6 +6,7 @@ mod invite;
 mod leaving;
 mod member;
 pub mod own;
+mod questions;
 
 use std::collections::BTreeSet;
 
@@ -18,6 +19,7 @@ use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::{NodeDoc, NodeState, WayDoc};
 use safelight_commands::overview::volumes::{VolumeDoc, VolumeState};
 use safelight_commands::plan::{Plan, Supposed};
+use safelight_commands::serving::facts;
 use safelight_commands::verify::Verify;
 use safelight_commands::verify::document::VerifyDoc;
 use safelight_commands::volume::add::VolumeAdd;
@@ -47,6 +49,7 @@ pub fn routes() -> Routes {
         .merge(guests::routes())
         .merge(invite::routes())
         .merge(member::routes())
+        .merge(questions::routes())
         .merge(leaving::routes())
 }
 
@@ -178,6 +181,7 @@ async fn places(page: Page) -> Shown {
         status.volumes.iter().map(|drive| (drive_name(drive), drive_state(drive), kind(drive), &drive.id));
     let gone: Vec<_> = computers.chain(drives).filter(|(_, (tone, _), ..)| *tone == Tone::Quiet).collect();
     let offered = if page.is_owner() { Some(own::offered(&page, status).await) } else { None };
+    let open_questions = facts::questions(page.app().engine(), status.verdict).await?;
     let body = html! {
         section.verdict {
             h1 { "Places" }
@@ -189,6 +193,7 @@ async fn places(page: Page) -> Shown {
             }
         }
         div #places .stack data-live {
+            @if page.may_decide() { (questions::cards(&page, &open_questions)) }
             @for name in names(status) { (place(&page, status, name)) }
             (list("No longer in use", &gone, |(name, state, kind, id)| html! { p { (name) " " (badge(*state)) } (manage(&page, kind, id)) }))
         }

@@ -1,0 +1,147 @@
+//! Questions to the owner: where a computer really is, and whether a new drive replaces a silent one.
+
+use safelight_common::notice::{public, terminal};
+use safelight_common::{Notice, Step, Verdict, notice};
+use safelight_core::node::{Meeting, Node, Replacement};
+use safelight_engine::resolve::nodes_named;
+use safelight_proto::id::{NodeId, VolumeId};
+
+/// A computer, as a question names it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Computer {
+    pub id: NodeId,
+    pub name: String,
+}
+
+/// Why were two computers of different places on one network?
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PlaceQuestion {
+    pub text: String,
+    pub visitor: Computer,
+    /// The other computer, if it may just as well be the one that travels.
+    pub or_visitor: Option<Computer>,
+    /// The one that may still be waiting to be taken to its place.
+    pub newer: Computer,
+}
+
+/// Does a new drive replace a silent one?
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ReplacementQuestion {
+    pub text: String,
+    pub silent: VolumeId,
+    /// Set if the whole computer is silent.
+    pub computer: Option<NodeId>,
+}
+
+/// The open questions that can be answered on this computer.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Questions {
+    pub places: Vec<PlaceQuestion>,
+    pub replacements: Vec<ReplacementQuestion>,
+}
+
+impl Questions {
+    /// `verdict` is the library's. While it is safe, no silent drive is needed, which saves a pass over all rolls.
+    pub fn of(node: &Node, verdict: Verdict) -> Self {
+        let mut questions = Self::default();
+        for meeting in node.meetings().iter().filter(|meeting| node.can_read() && !meeting.is_confirmed) {
+            if questions.places.iter().all(|asked| asked.visitor.id != meeting.visitor) {
+                questions.places.push(place_question(node, meeting));
+            }
+        }
+        let open = if verdict < Verdict::CatchingUp { Vec::new() } else { node.open_replacements() };
+        for question in open.iter().filter_map(|(silent, new)| replacement_question(node, *silent, new)) {
+            let is_repeat =
+                |asked: &ReplacementQuestion| asked.computer.is_some() && asked.computer == question.computer;
+            if !questions.replacements.iter().any(is_repeat) {
+                questions.replacements.push(question);
+            }
+        }
+        questions
+    }
+}
+
+fn computer(node: &Node, id: NodeId) -> Computer {
+    Computer { id, name: node.name_of(&id) }
+}
+
+fn place_question(node: &Node, meeting: &Meeting) -> PlaceQuestion {
+    let visitor = computer(node, meeting.visitor);
+    let host = computer(node, meeting.host);
+    let text = format!(
+        "{} (at {}) and {} (at {}) were on the same network, so one fire could take both. They now count as being in one \
+         place. Is {} used at both places?",
+        visitor.name, meeting.visitor_site, host.name, meeting.host_site, visitor.name
+    );
+    let newer = computer(node, node.newer_member(meeting.visitor, meeting.host));
+    PlaceQuestion { text, visitor, or_visitor: meeting.is_mutual.then_some(host), newer }
+}
+
+fn replacement_question(
+    node: &Node,
+    silent: VolumeId,
+    replacement: &Replacement,
+) -> Option<ReplacementQuestion> {
+    let host = node.manifest().host_of(&silent).filter(|host| node.can_read() || *host == node.id())?;
+    let computer = (!node.is_near(&host)).then_some(host);
+    let old = computer.map_or_else(|| node.drive_name(&silent), |host| node.name_of(&host));
+    let meanwhile = if replacement.repairs {
+        "Its photos are being copied to your other drives."
+    } else {
+        "Until you answer, it does not count as a backup."
+    };
+    let new = node.drive_name(&replacement.added);
+    let text =
+        format!("You added {new} while {old} was not answering. {meanwhile} Does the new one replace it?");
+    Some(ReplacementQuestion { text, silent, computer })
+}
+
+/// The questions as `status` asks them, and the answered meetings that may be why the library is at risk.
+pub(crate) fn warnings(node: &Node, verdict: Verdict) -> Vec<Notice> {
+    let questions = Questions::of(node, verdict);
+    let places = questions.places.iter().map(|question| ask_about_place(node, question));
+    let replacements = questions.replacements.iter().map(ask_about_replacement);
+    let mut warnings: Vec<Notice> = replacements.chain(places).collect();
+    for meeting in node.meetings().iter().filter(|meeting| meeting.is_confirmed && verdict >= Verdict::AtRisk)
+    {
+        let reminder = notice!(
+            "also-at-place",
+            "{} is also used at {}, so one fire there could take it. If it no longer goes there: {}",
+            public(&node.name_of(&meeting.visitor)),
+            public(&meeting.host_site),
+            Step::Moved { node: argument(node, &meeting.visitor) }
+        );
+        if !warnings.contains(&reminder) {
+            warnings.push(reminder);
+        }
+    }
+    warnings
+}
+
+/// The name of a computer, or its id where the name is ambiguous.
+fn argument(node: &Node, id: &NodeId) -> String {
+    let name = node.name_of(id);
+    if nodes_named(node, &name).len() == 1 { name } else { id.short() }
+}
+
+fn ask_about_place(node: &Node, question: &PlaceQuestion) -> Notice {
+    let visitor = || argument(node, &question.visitor.id);
+    let travels = Step::Travels { node: visitor() };
+    let answers = format!(
+        " If so: {travels}. If it has left for good: {}. If {} has yet to be taken to its place: {}. If the network is a VPN: {}",
+        Step::Moved { node: visitor() },
+        question.newer.name,
+        Step::NotMovedYet { node: argument(node, &question.newer.id) },
+        Step::OnVpn { node: visitor() },
+    );
+    notice!("same-network", "{}{}", public(&question.text), terminal(&answers, "")).offering(travels)
+}
+
+fn ask_about_replacement(question: &ReplacementQuestion) -> Notice {
+    let id = || question.silent.short();
+    let give_up =
+        question.computer.map_or(Step::LostVolume { id: id() }, |node| Step::LostNode { node: node.short() });
+    let keep = Step::KeepVolume { id: id() };
+    let answers = format!(" If so: {give_up}. If the old one will be back: {keep}");
+    notice!("maybe-replaced", "{}{}", public(&question.text), terminal(&answers, "")).offering(keep)
+}
