@@ -76,7 +76,8 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
         causes.push(Cause::UnreadDrive(volume));
     }
     let drives = &evidence.drives.judged;
-    let staying = node.without_leaving(drives);
+    // As when originals are freed, a silent drive cannot make up for a copy that is about to be destroyed.
+    let staying = &evidence.drives.lately;
     let is_on_drive = |location: &Location| shares_drive(node, drives, location, volume);
     // Originals and guests stay where they are when only the backup folder on the system drive is retired. When the whole computer
     // leaves, its originals go with it on purpose.
@@ -88,7 +89,7 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
         if state.has_unstored_work && is_on_drive(&state.location) {
             causes.push(Cause::HoldsUnstoredWork { volume, folder });
         }
-        if goes_with_drive(&state.location) && holds_needed_originals(node, evidence, &staying, folder) {
+        if goes_with_drive(&state.location) && holds_needed_originals(node, evidence, staying, folder) {
             causes.push(Cause::HoldsOriginals { volume, folder });
         }
     }
@@ -97,7 +98,7 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
             causes.push(Cause::HoldsGuest { volume, guest });
         }
     }
-    if causes.is_empty() && stands_in_for_originals(node, evidence, &staying, volume) {
+    if causes.is_empty() && stands_in_for_originals(node, evidence, staying, volume) {
         causes.push(Cause::StandsInForOriginals(volume));
     }
     causes

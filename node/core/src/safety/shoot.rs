@@ -3,7 +3,7 @@
 use safelight_proto::id::RollId;
 
 use super::concern::{Cause, Concern, Severity, Verdict};
-use super::evidence::{Evidence, Shoot};
+use super::evidence::{Evidence, FolderState, Shoot};
 use super::originals::{OriginalsFault, OriginalsJudge};
 use crate::node::Node;
 use crate::place;
@@ -92,8 +92,12 @@ impl Assessor<'_> {
 
     fn has_all_copies_within_reach(&self, shoot: &Shoot) -> bool {
         let rolls = || self.node.rolls_with_references(shoot.ids);
+        // An unplugged folder is as silent as an unplugged backup drive, so it cannot stand in for one.
+        let folders = &self.evidence.computer.folders;
+        let are_present =
+            shoot.originals.iter().all(|part| folders[part.folder].state == FolderState::Present);
         self.all_answer
-            || self.answering.count(&shoot.originals, &shoot.rule, rolls).is_ok()
+            || are_present && self.answering.count(&shoot.originals, &shoot.rule, rolls).is_ok()
             || self.node.completes_originals(&self.evidence.drives.answering, &shoot.rule.whole(), &rolls())
     }
 }

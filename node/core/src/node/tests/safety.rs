@@ -138,6 +138,32 @@ fn safe_names_the_silent_computer_that_it_relies_on_and_ends_at_the_named_time()
 }
 
 #[test]
+fn an_unplugged_folder_does_not_hide_the_reliance_on_an_unplugged_backup_drive() {
+    let (mut world, _) = safe_library();
+    let now = world.clocks(1).wall;
+    world.tell(1, Event::VolumeGone(volume(2)));
+    unplug(&mut world, 1, 2, Media::Hdd, now);
+    let mut scene = Scene::with_originals_on(volume(2));
+    assert_eq!(scene.assess(&world).reliance(), [], "the originals are the third copy");
+
+    scene.computer.folders[0].state = FolderState::Unplugged { last_seen_ms: now };
+    let assessment = scene.assess(&world);
+    assert!(assessment.verdict().is_safe(), "{assessment:?}");
+    assert!(assessment.reliance().iter().any(|reliance| reliance.on == Silent::Drive(volume(2))));
+}
+
+#[test]
+fn originals_are_not_erased_on_the_word_of_a_silent_computer() {
+    let mut world = replaced(Leaver::Volume(volume(3)));
+    let scene = Scene::with_originals_on(volume(3));
+    assert_eq!(scene.blocks_erasing(&world, volume(3)), []);
+    world.part_from_all(3);
+    world.pass(RECENT_ANSWER_MS);
+    let held = Cause::HoldsOriginals { volume: volume(3), folder: 0 };
+    assert!(scene.blocks_erasing(&world, volume(3)).contains(&held));
+}
+
+#[test]
 fn a_card_needs_a_check_of_the_drives_that_it_depends_on() {
     let (world, roll) = safe_library();
     let files = [(roll, (0..10).collect())].into();
