@@ -94,7 +94,8 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
         }
     }
     for (guest, state) in computer.guests.iter().enumerate() {
-        if state.is_needed && goes_with_drive(&state.location) {
+        // A guest's shards do not move with a retired computer's work, so they keep its drive in use, too.
+        if state.is_needed && !state.location.is_system_drive && is_on_drive(&state.location) {
             causes.push(Cause::HoldsGuest { volume, guest });
         }
     }

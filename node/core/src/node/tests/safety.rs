@@ -164,6 +164,15 @@ fn originals_are_not_erased_on_the_word_of_a_silent_computer() {
 }
 
 #[test]
+fn a_guest_keeps_the_drive_of_a_retired_computer_in_use() {
+    let world = replaced(Leaver::Node(id(2)));
+    let mut scene = Scene::new();
+    assert_eq!(scene.blocks_erasing(&world, volume(3)), []);
+    scene.computer.guests.push(Guest { location: beside(volume(3)), is_needed: true });
+    assert_eq!(scene.blocks_erasing(&world, volume(3)), [Cause::HoldsGuest { volume: volume(3), guest: 0 }]);
+}
+
+#[test]
 fn a_card_needs_a_check_of_the_drives_that_it_depends_on() {
     let (world, roll) = safe_library();
     let files = [(roll, (0..10).collect())].into();
