@@ -8,11 +8,12 @@ use simulations::batch::{Job, cores, play_all};
 use simulations::mutant::Mutant;
 use simulations::scenario::Scenario;
 use simulations::shrink::shrink;
+use simulations::story::script::Deed;
 use simulations::story::{Act, Fault, What, play};
 use simulations::{kept, story};
 
 /// Stories that are short enough for a build that is not optimized.
-const SHORT: [&str; 14] = [
+const SHORT: [&str; 16] = [
     "first-upload",
     "wedding",
     "fire",
@@ -27,6 +28,8 @@ const SHORT: [&str; 14] = [
     "editing",
     "bucket",
     "bucket-thief",
+    "daily-life",
+    "one-laptop",
 ];
 
 fn load(name: &str) -> (PathBuf, Arc<Scenario>) {
@@ -191,12 +194,15 @@ fn the_same_seed_has_the_same_trace() {
 }
 
 #[test]
-fn seeds_add_buckets_and_sleep_to_the_stories_that_were_kept() {
+fn seeds_only_add_to_the_stories_that_were_kept() {
     let (_, plain) = load("plain");
+    let (_, declared) = load("declared");
     let mut buckets = 0;
     let mut sleepers = 0;
     for seed in 1..=60 {
         let mut drawn = story::draw(seed);
+        drawn.acts.retain(|act| !matches!(act.what, What::Life(_) | What::Deed(Deed::Rule(_))));
+        assert_eq!(format!("{drawn:?}"), format!("{:?}", declared.story(seed)));
         buckets += usize::from(drawn.places.pop_if(|place| place.bucket.is_some()).is_some());
         let sleep = What::Fault(Fault::Sleep);
         sleepers += usize::from(drawn.acts.iter().any(|act| act.what == sleep));

@@ -3,18 +3,18 @@
 
 use std::collections::BTreeSet;
 
-use safelight_core::place::{LossRates, Planner, Topology, evaluate_roll};
+use safelight_core::place::{LossRates, Planner, evaluate_roll};
 use safelight_core::world::DAY;
 use safelight_core::world::book::Wish;
 use safelight_proto::id::{RollId, VolumeId};
-use safelight_proto::vocabulary::Role;
+use safelight_proto::vocabulary::{Role, Rule};
 
-use super::{Drive, counted, lying, view};
+use super::{Drive, counted, lying, observed};
 use crate::checkers::simulation::Simulation;
 
 impl Simulation {
     /// Members whose machines run, as the first of them sees it. A removed one may have nobody left to tell it so.
-    pub(super) fn members_that_run(&self) -> Vec<usize> {
+    pub(crate) fn members_that_run(&self) -> Vec<usize> {
         let runs =
             |number: &usize| self.machines[*number].running().is_some() && !self.machines[*number].stolen;
         let all: Vec<usize> = (0..self.machines.len()).filter(runs).collect();
@@ -120,8 +120,9 @@ impl Simulation {
     fn check_protection(&mut self) {
         let (members, mut short): (BTreeSet<usize>, Vec<RollId>) =
             (self.members_that_run().into_iter().collect(), vec![]);
-        let leaves =
-            |volume| members.iter().any(|m| self.node(*m).is_some_and(|node| node.is_leaving(volume)));
+        // Where originals count, a studio's built-in SSD keeps no shards for good.
+        let nodes = || members.iter().filter_map(|m| self.node(*m));
+        let leaves = |volume| nodes().any(|node| node.is_leaving(volume) || node.is_stopover(volume));
         let there = self.drives.values().filter(|drive| {
             let honest = drive.at.is_some_and(|at| members.contains(&at) && !self.machines[at].lies);
             !drive.dead && honest && !leaves(&drive.id)
@@ -131,17 +132,21 @@ impl Simulation {
         let studio = there.iter().any(at_a_studio);
         let told =
             |roll| members.iter().filter_map(|m| self.node(*m)).all(|node| node.waits_for_a_studio(roll));
-        let topology = Topology::new(there.iter().map(|drive| view(drive, &self.machines)));
+        let Some(first) = members.first() else { return };
+        let topology = observed(there.iter().copied(), &self.machines, *first);
+        let mut protected = Vec::new();
         let mut planner = Planner::new(&topology, self.book.floor, &LossRates::default(), None).strictly();
         for (id, entry) in &self.book.rolls {
             if entry.acknowledged.is_none() || entry.wish != Wish::Kept || entry.excused {
                 continue;
             }
             let Some(view) = self.book.view(*id, self.drives.values(), None, None) else { continue };
+            let is_met = evaluate_roll(&topology, &self.book.floor, &view).met();
+            protected.extend(is_met.then_some(*id));
             // A drive of a removed machine keeps a roll from being lost, but no node can repair from it.
             let is_reached = |drive: &&Drive| drive.at.is_some_and(|at| members.contains(&at));
             if self.book.is_readable(*id, self.drives.values().filter(is_reached))
-                && !evaluate_roll(&topology, &self.book.floor, &view).met()
+                && !is_met
                 && planner.plan(2 * entry.sealed_len).is_ok_and(|plan| plan.meets)
                 && (studio || !told(id))
             {
@@ -157,6 +162,12 @@ impl Simulation {
                 self.opinions(first)
             );
             self.report("protection", what);
+        }
+        // Other rules ask for more than these shards: originals, or literal copies.
+        if self.observer.rule == Rule::default() && self.observer.theft.is_none() {
+            let studios =
+                Vec::from_iter(self.studios().into_iter().filter(|studio| members.contains(studio)));
+            self.check_green(&studios, &protected);
         }
     }
 

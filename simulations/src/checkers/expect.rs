@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use safelight_core::node::Finding;
-use safelight_core::place::{Topology, Verdict, evaluate};
+use safelight_core::place::{Topology, evaluate};
 use safelight_core::world::book::Wish;
 use safelight_proto::id::RollId;
 
+use super::proof::Shell;
 use super::{meets_rule, view};
 use crate::checkers::simulation::Simulation;
-use crate::mutant::Mutant;
 
 /// What must be so at a moment.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -50,12 +49,12 @@ impl Simulation {
             self.judge_share("really meet the rule", all, met, wanted.len());
         }
         if let Some(all) = check.said {
-            let safe = |found: &Finding| found.judgement.verdict == Verdict::Safe;
+            let safe = |shell: &Shell, roll| shell.assess(&[roll]).verdict().is_safe();
             let met = wanted.iter().filter(|roll| self.is_said(**roll, all, safe)).count();
             self.judge_share("are safe by what studios say", all, met, wanted.len());
         }
         if let Some(all) = check.format {
-            let may_format = |found: &Finding| found.may_format;
+            let may_format = |shell: &Shell, roll| shell.may_format(roll);
             let met = wanted.iter().filter(|roll| self.is_said(**roll, all, may_format)).count();
             self.judge_share("need their cards no more by what studios say", all, met, wanted.len());
         }
@@ -144,14 +143,9 @@ impl Simulation {
     }
 
     /// Whether all running studios say so of the shoot that a roll belongs to; or, if not `all` are asked, any.
-    fn is_said(&self, id: RollId, all: bool, what: impl Fn(&Finding) -> bool) -> bool {
+    fn is_said(&self, id: RollId, all: bool, what: impl Fn(&Shell, RollId) -> bool) -> bool {
         let mut studios = self.studios().into_iter();
-        let says = |machine: usize| {
-            let node = self.node(machine)?;
-            let shoot = self.shoot_of(node, &id)?;
-            Some(what(&Mutant::awake(self.observer.mutant, || shoot.find(node, &node.visible_drives()))))
-        };
-        let says = |machine| says(machine).unwrap_or(false);
+        let says = |machine| self.shell(machine).is_some_and(|shell| shell.shows(id) && what(&shell, id));
         if all { studios.all(says) } else { studios.any(says) }
     }
 }

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use safelight_core::place::{Holding, RollView, Topology, evaluate_roll};
+use safelight_core::place::{Holding, RollView, evaluate_roll};
 use safelight_core::world::book::{Book, Missing};
 use safelight_core::world::drive::Drive;
 use safelight_core::world::machine::Machine;
 use safelight_proto::id::{Hash, RollId, VolumeId};
 
-use super::{Checkers, view};
+use super::{Checkers, observed};
 
 /// What is really so.
 type Truth<'a> = (&'a Book, &'a [Machine], &'a BTreeMap<VolumeId, Drive>);
@@ -82,7 +82,7 @@ pub(super) fn is_missed(
         view
     };
     let (before, after) = (only(with), only(without));
-    let topology = Topology::new(drives.values().map(|drive| view(drive, machines)));
+    let topology = observed(drives.values(), machines, number);
     let standing = |view: &RollView| evaluate_roll(&topology, &book.floor, view);
     let (before, after) = (standing(&before), standing(&after));
     let survives = |site: usize| (before.sites[site].1, after.sites[site].1);

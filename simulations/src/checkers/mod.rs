@@ -5,8 +5,10 @@ mod agreement;
 mod end;
 pub mod expect;
 mod freed;
+pub mod household;
 mod housekeeping;
 mod moves;
+mod proof;
 pub mod simulation;
 mod storm;
 mod theft;
@@ -59,6 +61,7 @@ pub struct Checkers {
     pub looks: u64,
     /// What people at the machines were told.
     told: told::Told,
+    hearings: BTreeMap<usize, proof::Hearing>,
     /// A thief, and what was there before he came.
     pub theft: Option<theft::Theft>,
     storm: storm::Storm,
@@ -258,7 +261,7 @@ impl Checkers {
             |without| self.knowable((book, machines, drives), number, roll, without, was_staged, unknown);
         let (Some(with), Some(without)) = (knowable(None), knowable(Some((volume, hash)))) else { return };
         self.staged.remove(&(number, volume, hash));
-        let topology = Topology::new(drives.values().map(|drive| view(drive, machines)));
+        let topology = observed(drives.values(), machines, number);
         let meets = |view: &RollView| evaluate_roll(&topology, &book.floor, view).met();
         let breaks_rule = meets(&with) && !meets(&without);
         if was_staged && freed::is_missed((book, machines, drives), number, volume, (with, without)) {
@@ -379,6 +382,16 @@ pub fn view(drive: &Drive, machines: &[Machine]) -> VolumeView {
         host: None,
         trust_declared: true,
     }
+}
+
+/// The drives as they really stand, each also at the sites where machine `by` knows its computer to have been seen. Repair is
+/// judged by these. Whether they are the real places is a matter for the checker `proof`.
+fn observed<'a>(drives: impl Iterator<Item = &'a Drive>, machines: &[Machine], by: usize) -> Topology {
+    let visited = machines[by].node().map(|node| node.visited_sites()).unwrap_or_default();
+    Topology::new(drives.map(|drive| {
+        let view = view(drive, machines);
+        VolumeView { also_at: visited.get(&view.node).cloned().unwrap_or_default(), ..view }
+    }))
 }
 
 /// What a claim may lag behind what is so, in a cluster whose nodes all talk to each other.

@@ -8,6 +8,7 @@ use safelight_core::world::{Happened, World};
 use safelight_proto::id::VolumeId;
 
 use crate::checkers::Checkers;
+use crate::checkers::household::Household;
 use crate::mutant::Mutant;
 
 /// Whatever the world has can be had of it directly.
@@ -20,6 +21,9 @@ pub struct Simulation {
     pub unplugged: BTreeMap<VolumeId, usize>,
     /// When a fault last struck that keeps nodes from knowing what is so.
     pub last_trouble: u64,
+    /// When the story last went on.
+    pub last_act: u64,
+    pub household: Household,
 }
 
 impl Deref for Simulation {
@@ -41,7 +45,14 @@ impl Simulation {
     pub fn new(seed: u64, mutant: Option<Mutant>, timeline: bool) -> Self {
         let mut world = World::new(seed, timeline, Checkers::new(mutant));
         world.flaw = mutant.and_then(Mutant::flaw);
-        Self { world, backups: BTreeMap::new(), unplugged: BTreeMap::new(), last_trouble: 0 }
+        Self {
+            world,
+            backups: BTreeMap::new(),
+            unplugged: BTreeMap::new(),
+            last_trouble: 0,
+            last_act: 0,
+            household: Household::default(),
+        }
     }
 
     /// Runs until `end`, or until the story is to go on: then with which act.
@@ -57,8 +68,15 @@ impl Simulation {
                 return None;
             }
             match happened {
-                Happened::Tick(machine) => self.ask_after_tick(machine),
-                Happened::Act(act) => return Some(act),
+                Happened::Tick(machine) => {
+                    self.run_workers(machine);
+                    self.ask_after_tick(machine);
+                    self.prove_verdicts(machine);
+                }
+                Happened::Act(act) => {
+                    self.last_act = self.now;
+                    return Some(act);
+                }
                 Happened::Other => {}
             }
         }

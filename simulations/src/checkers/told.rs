@@ -21,11 +21,11 @@ use super::{tolerance, view};
 use crate::checkers::simulation::Simulation;
 use crate::mutant::Mutant;
 
-const MINUTE: u64 = 60 * SECOND;
+pub(super) const MINUTE: u64 = 60 * SECOND;
 /// A wrong word that is said for longer than this is reported. A line that ended is noticed within a minute. That a drive is
 /// gone comes by gossip, or with one of the next rounds of reconciliation; and who fell silent before it could tell is believed
 /// as long as its answers are recent.
-const NEWS: u64 = 20 * MINUTE;
+pub(super) const NEWS: u64 = 20 * MINUTE;
 /// A card may be formatted by the word of those who answered within this time.
 const RECENT: u64 = 10 * MINUTE;
 /// Each machine is asked this often at the most; every minute as long as its word is wrong.
@@ -147,7 +147,7 @@ impl Simulation {
     }
 
     /// Whether a machine is honest and has had the time to hear what is so.
-    fn can_be_asked(&self, number: usize) -> bool {
+    pub(super) fn can_be_asked(&self, number: usize) -> bool {
         let machine = &self.machines[number];
         let booted =
             machine.running().filter(|running| !running.node.is_removed()).map(|running| running.booted);
@@ -238,20 +238,20 @@ impl Simulation {
     }
 
     /// Whether a drive works, and hangs on a machine that this one has a line to.
-    fn is_reached(&self, number: usize, drive: &Drive) -> bool {
+    pub(super) fn is_reached(&self, number: usize, drive: &Drive) -> bool {
         let near = |at| at == number || self.network.line(number, at).is_some();
         !drive.dead && drive.failing_until <= self.now && drive.at.is_some_and(near)
     }
 
     /// When the machine last had a line to where a drive hangs or hung; nothing where it never had one.
-    fn last_met(&self, number: usize, drive: &Drive) -> Option<u64> {
+    pub(super) fn last_met(&self, number: usize, drive: &Drive) -> Option<u64> {
         let at = drive.at.unwrap_or(drive.home);
         if at == number { Some(self.now) } else { self.network.last_line(number, at, self.now) }
     }
 
     /// Whether a drive is there, or was when its machine answered lately, or was taken away on purpose: then since when nobody
     /// hears what goes from there.
-    fn answered_lately(&self, number: usize, drive: &Drive) -> Option<Option<u64>> {
+    pub(super) fn answered_lately(&self, number: usize, drive: &Drive) -> Option<Option<u64>> {
         if self.is_reached(number, drive) {
             return Some(None);
         }

@@ -39,6 +39,7 @@ impl Scenario {
     pub(super) fn check(file: &TextFile) -> Result<Self, BadFile> {
         let File {
             about,
+            adds,
             days,
             looks,
             established,
@@ -86,6 +87,7 @@ impl Scenario {
         let acts = planned;
         Ok(Self {
             about,
+            adds,
             places,
             span,
             looks,

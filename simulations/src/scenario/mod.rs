@@ -14,13 +14,14 @@ use safelight_proto::vocabulary::Site;
 use self::schema::{Ends, NetworkPart, SettingsPart};
 use crate::checkers::expect::Expect;
 use crate::story::script::{Aftermath, Deed};
-use crate::story::{Act, Fault, Load, Place, Story, What, draw_with};
+use crate::story::{Act, Addition, Fault, Load, Place, Story, What, draw_with};
 use crate::textfile::{BadFile, TextFile};
 
 /// A scenario that was read and makes sense.
 #[derive(Debug)]
 pub struct Scenario {
     pub about: String,
+    adds: Vec<Addition>,
     places: Option<Vec<Planned>>,
     span: Option<u64>,
     looks: Option<u64>,
@@ -106,6 +107,7 @@ impl Scenario {
         for (at, what) in &self.acts {
             add(&mut dice, *at, what.clone());
         }
+        self.adds.iter().for_each(|addition| addition.add_to(&mut story));
         story.acts.sort_by_key(|act| (act.at, act.salt));
         let last = story.acts.last().map_or(0, |act| act.at);
         story.end = match self.ends {

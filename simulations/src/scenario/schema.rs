@@ -8,6 +8,7 @@ use toml::Spanned;
 use super::units::{
     Bytes, Chance, DriveSpec, Extent, Kind, Rate, RoleWord, RuleWord, SiteName, Span, SpanOrNever,
 };
+use crate::story::Addition;
 
 /// A scenario file.
 #[derive(Debug, Deserialize)]
@@ -15,6 +16,9 @@ use super::units::{
 pub struct File {
     #[serde(default)]
     pub about: String,
+    /// The parts of a drawn story that it has, too.
+    #[serde(default)]
+    pub adds: Vec<Addition>,
     /// How many days it lasts, before all is mended.
     pub days: Option<Spanned<f64>>,
     /// How often what nodes say is held against what is so.

@@ -5,6 +5,7 @@ use safelight_core::world::dice::Dice;
 use safelight_core::world::{DAY, HOUR, MAX_TICK_GAP_MS, SECOND};
 use safelight_proto::vocabulary::{Media, Role};
 
+use super::life::add_daily_life;
 use super::{Act, FAULTS, Fault, Load, Place, Story, Tended, What};
 use crate::checkers::expect::Expect;
 
@@ -14,12 +15,32 @@ const FAULTS_LEAST: u64 = 26;
 const KINDS_LEAST: u64 = 7;
 const GIB: u64 = 1 << 30;
 
-/// The story of a seed. Buckets and sleep have dice of their own, so that `scenarios/plain.toml` tells the same story
-/// without them.
+/// A part of a story that has a random stream of its own, so that a scenario can tell the same story without it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Addition {
+    Bucket,
+    Sleep,
+    DailyLife,
+}
+
+impl Addition {
+    /// Draws this part. The acts are to be sorted afterwards.
+    pub fn add_to(self, story: &mut Story) {
+        match self {
+            Self::Bucket => add_bucket(story),
+            Self::Sleep => add_sleep(story),
+            Self::DailyLife => add_daily_life(story),
+        }
+    }
+}
+
+/// The story of a seed, with all additions.
 pub fn draw(seed: u64) -> Story {
     let mut story = draw_with(seed, None, None);
-    add_bucket(&mut story);
-    add_sleep(&mut story);
+    for addition in [Addition::Bucket, Addition::Sleep, Addition::DailyLife] {
+        addition.add_to(&mut story);
+    }
     story.acts.sort_by_key(|act| (act.at, act.salt));
     story
 }
@@ -54,7 +75,7 @@ fn add_sleep(story: &mut Story) {
     }
 }
 
-/// The story of a seed without buckets and sleep, and with these places or over this time if they are given.
+/// The story of a seed without additions, and with these places or over this time if they are given.
 pub fn draw_with(seed: u64, places: Option<Vec<Place>>, span: Option<u64>) -> Story {
     let mut dice = Dice::new(seed, "story");
     let settings = settings(&mut dice);

@@ -133,7 +133,7 @@ impl Simulation {
     }
 
     /// What the machines hold on their drives, and what they alone know.
-    fn spared(&self, machines: &BTreeSet<usize>) -> bool {
+    pub(super) fn spared(&self, machines: &BTreeSet<usize>) -> bool {
         let machines = &self.with_buckets(machines);
         // Drives that are unplugged will be back there.
         let hangs_there = |drive: &&Drive| {
@@ -232,7 +232,7 @@ impl Simulation {
 
     fn lose_site(&mut self, dice: &mut Dice) -> Option<Sequel> {
         let one = self.someone(dice)?;
-        let site = self.machines[one].site.clone();
+        let site = self.machines[one].real_place().clone();
         let machines = self.machines_at(&site);
         // Only a scenario recovers a library from its bucket alone.
         if !self.spared(&machines) {
@@ -246,7 +246,7 @@ impl Simulation {
     fn machines_at(&self, site: &Site) -> BTreeSet<usize> {
         let there = |m: &usize| {
             let machine = &self.machines[*m];
-            machine.site == *site && !machine.stolen && !matches!(machine.power, Power::Gone)
+            machine.real_place() == site && !machine.stolen && !matches!(machine.power, Power::Gone)
         };
         (0..self.machines.len()).filter(there).collect()
     }

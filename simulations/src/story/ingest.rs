@@ -106,6 +106,7 @@ impl Simulation {
             placed.push((*volume, Shard { hash: *hash, bytes: length, roll, coding, index, staged: false }));
         }
         self.machines[machine].home.catalogs.insert(catalog);
+        self.keep_originals(machine, roll);
         self.store(machine, roll, Event::Stored { bodies, shards: placed, catalog });
         true
     }

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use safelight_core::event::{Event, Shard};
+use safelight_core::event::Event;
 use safelight_core::world::SECOND;
 use safelight_core::world::book::{Entry, Wish};
 use safelight_core::world::dice::Dice;
-use safelight_core::world::drive::File;
 use safelight_core::world::machine::Power;
-use safelight_proto::id::{Hash, RollId, VolumeId};
+use safelight_proto::id::{RollId, VolumeId};
 use safelight_proto::record::{Body, Leaver, Retired, Trash};
 
 use crate::checkers::simulation::Simulation;
@@ -69,12 +68,8 @@ impl Simulation {
     fn bring_along(&mut self, volume: VolumeId, machine: usize) {
         let Some(drive) = self.drives.get_mut(&volume).filter(|drive| !drive.dead) else { return };
         (drive.at, drive.home) = (Some(machine), machine);
-        let shard = |(hash, file): (&Hash, &File)| {
-            let File { bytes, roll, coding, index, .. } = *file;
-            Shard { hash: *hash, bytes, roll, coding, index, staged: false }
-        };
         let whole = drive.files().iter().filter(|(_, file)| file.intact);
-        let brought = whole.map(|found| (volume, shard(found))).collect();
+        let brought = whole.map(|(hash, file)| (volume, file.as_shard(*hash))).collect();
         self.log(|| format!("volume {} is added to machine {machine}", volume.short()));
         self.machines[machine].home.volumes.insert(volume);
         self.look_at_volumes(machine);
@@ -110,6 +105,7 @@ impl Simulation {
     pub(super) fn heal(&mut self, dice: &mut Dice) {
         self.power_cuts.clear();
         self.network.heal();
+        self.tidy_household();
         for volume in self.unplugged.keys().copied().collect::<Vec<_>>() {
             self.plug_in(volume);
         }

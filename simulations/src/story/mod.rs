@@ -7,6 +7,7 @@ mod drives;
 mod faults;
 mod housekeeping;
 mod ingest;
+mod life;
 mod mending;
 mod people;
 mod play;
@@ -21,7 +22,8 @@ use safelight_core::world::trace::clock;
 use safelight_proto::id::VolumeId;
 use safelight_proto::vocabulary::{Media, Role};
 
-pub use draw::{draw, draw_with};
+pub use draw::{Addition, draw, draw_with};
+pub use life::Life;
 pub use play::{Outcome, follow, play};
 
 use crate::checkers::expect::Expect;
@@ -141,6 +143,8 @@ pub enum What {
     Look,
     /// Something bad.
     Fault(Fault),
+    /// Part of the daily life in a studio.
+    Life(Life),
     /// What a scenario lays down.
     Deed(Deed),
 }

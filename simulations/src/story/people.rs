@@ -40,16 +40,26 @@ impl Simulation {
     }
 
     /// A new drive in a machine.
-    pub(super) fn add_drive(&mut self, machine: usize, media: Media, capacity: u64, dice: &mut Dice) {
+    pub(super) fn add_drive(
+        &mut self,
+        machine: usize,
+        media: Media,
+        capacity: u64,
+        dice: &mut Dice,
+    ) -> VolumeId {
         let id = VolumeId(dice.bytes());
         let (host, gib) = (&self.machines[machine], capacity >> 30);
         let place = format!("{} at {}", host.role, host.site.name());
         self.log(|| format!("machine {machine}, a {place}, has volume {}: {media}, {gib} GiB", id.short()));
         let mut drive = Drive::new(id, media, capacity, machine);
         drive.since = EPOCH + self.now;
+        if self.household.is_modelled {
+            drive.device = id.short();
+        }
         self.drives.insert(id, drive);
         self.machines[machine].home.volumes.insert(id);
         self.stir();
+        id
     }
 
     /// The first machine founds the library.

@@ -143,7 +143,9 @@ impl<'a> Play<'a> {
             What::Delete => world.delete(true, &mut dice),
             What::Undelete => world.delete(false, &mut dice),
             What::RetireDrive => world.retire_drive(&mut dice),
-            What::DeclareLost(machine) => world.declare_lost(machine, &mut dice),
+            What::DeclareLost(machine) => {
+                world.household.is_forgetful || world.declare_lost(machine, &mut dice)
+            }
             What::Remove(machine) => world.remove(machine, &mut dice),
             What::AdoptBuckets => world.adopt_buckets(&mut dice),
             What::UndeleteAll => world.undelete_all(&mut dice),
@@ -165,6 +167,10 @@ impl<'a> Play<'a> {
             What::Fault(fault) => {
                 let sequel = world.strike(fault, &mut dice);
                 self.follow(Some(fault.word()), sequel, &mut dice)
+            }
+            What::Life(life) => {
+                let sequel = world.live(&life, &mut dice);
+                self.follow(None, sequel, &mut dice)
             }
             What::Deed(deed) => {
                 let sequel = world.do_deed(&deed, &mut dice);
@@ -216,6 +222,9 @@ impl<'a> Play<'a> {
         // A computer takes the place of a computer.
         let place = place.bucket.map_or(place, |bucket| &places[bucket.tender]);
         let newcomer = self.world.set_up(place, self.story.settings, dice);
+        if let Some(new) = self.world.machines[newcomer].home.volumes.first().copied() {
+            self.world.note_replacement(machine, new);
+        }
         self.world.join(newcomer, dice)
     }
 

@@ -204,9 +204,12 @@ impl Simulation {
                 // Somebody must be there to give up the one that died.
                 self.studios().first()?;
                 if !matches!(self.machines[*machine].power, Power::Gone) {
-                    self.add_drive(*machine, *media, *capacity, dice);
+                    let new = self.add_drive(*machine, *media, *capacity, dice);
+                    self.note_replacement(*machine, new);
                 }
-                self.retire_dead_drives(dice);
+                if !self.household.is_forgetful {
+                    self.retire_dead_drives(dice);
+                }
             }
             Deed::Asleep { machine, span } => self.sleep(*machine, *span),
             Deed::Off { machine, span } => {

@@ -26,6 +26,8 @@ pub struct Book {
     pub newest: Option<RollId>,
     /// When somebody last asked a volume to prove what it says that it holds of a roll.
     pub asked: BTreeMap<(RollId, VolumeId), u64>,
+    /// Machines that have discovered another on their local network, where both still stand: the observer first.
+    pub met: BTreeSet<(usize, usize)>,
 }
 
 /// One roll.
@@ -185,7 +187,9 @@ impl Book {
             };
             for (hash, file) in drive.of_roll(roll) {
                 let taken = self.taken.get(&(drive.id, *hash));
-                if file.intact || last_seen.is_some() || taken.is_some_and(|taken| *taken >= unread) {
+                let is_unread =
+                    taken.is_some_and(|taken| *taken >= unread) && !drive.has_failed_to_read(hash);
+                if file.intact || last_seen.is_some() || is_unread {
                     hold(file.coding, file.index);
                 }
             }

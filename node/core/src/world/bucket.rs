@@ -7,7 +7,7 @@ use safelight_proto::record::{BucketInfo, BucketUsage, Record, VolumeInfo};
 
 use super::drive::File;
 use super::{DAY, Observer, World};
-use crate::event::{Event, Shard};
+use crate::event::Event;
 
 const LOCK_MS: u64 = 90 * DAY;
 /// A lock is renewed when so much of it remains.
@@ -133,10 +133,9 @@ impl<O: Observer> World<O> {
         (drive.at, drive.home) = (Some(machine), machine);
         running.open.insert(volume);
         let listed = |(hash, file): (&Hash, &File)| {
-            let File { bytes, roll, coding, index, .. } = *file;
+            let File { roll, coding, index, .. } = *file;
             let said = running.node.manifest().coding(&roll, &coding)?.shards.get(usize::from(index))?;
-            (said == hash)
-                .then_some((volume, Shard { hash: *hash, bytes, roll, coding, index, staged: false }))
+            (said == hash).then_some((volume, file.as_shard(*hash)))
         };
         let found = drive.files().iter().filter_map(listed).collect();
         self.trace.tell(self.now, || format!("machine {machine} takes bucket {} over", volume.short()));

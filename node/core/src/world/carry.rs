@@ -231,8 +231,11 @@ impl<O: Observer> World<O> {
         None
     }
 
-    /// A bad shard is moved aside, and the core told.
+    /// Tells the core of a shard that could not be read. A damaged one is moved aside.
     pub(super) fn set_aside(&mut self, machine: usize, volume: VolumeId, hash: Hash) {
+        if self.report_unreadable(machine, volume, hash) {
+            return;
+        }
         if let Some(drive) = self.drives.get_mut(&volume) {
             if let Some(file) = drive.file(&hash) {
                 let what = || format!("shard {} on {} is bad and moved aside", file.index, volume.short());
@@ -267,7 +270,7 @@ impl<O: Observer> World<O> {
             return Ok(false);
         }
         let file = self.drives.get(&volume).and_then(|drive| drive.file(hash)).copied();
-        if file.is_some() && !self.can_read(of, volume) {
+        if file.is_some() && (!self.can_read(of, volume) || self.report_unreadable(of, volume, *hash)) {
             return Ok(false);
         }
         Ok(file.is_some_and(|file| file.intact || !self.dice.chance(PROOF_FINDS)))

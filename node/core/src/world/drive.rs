@@ -1,12 +1,13 @@
 //! Simulated durable storage: what was written and not synced is lost at a power cut, bits rot, writes go astray, drives
 //! fill up, fail and die.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{CodingId, Hash, RollId, VolumeId};
 use safelight_proto::vocabulary::{Media, Site};
 
 use super::bucket::{Bucket, Object};
+use crate::event::Shard;
 
 /// What lies in a file, as far as it matters: which shard it was made to be, and whether its bytes still are that.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,6 +21,21 @@ pub struct File {
     pub intact: bool,
     /// It would be there after a power cut.
     pub synced: bool,
+}
+
+impl File {
+    /// The ledger's row for this file, when it is found on a drive.
+    pub fn as_shard(&self, hash: Hash) -> Shard {
+        let Self { bytes, roll, coding, index, .. } = *self;
+        Shard { hash, bytes, roll, coding, index, staged: false }
+    }
+}
+
+/// Whether a read of an unreadable file has failed yet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Unreadable {
+    Unnoticed,
+    Noticed,
 }
 
 /// One drive with one volume on it.
@@ -52,6 +68,12 @@ pub struct Drive {
     pub scrub_due: u64,
     /// Set if it is a storage bucket.
     pub bucket: Option<Bucket>,
+    /// Its identity as the operating system reports it. If this is empty, nodes trust that it is a drive of its own.
+    pub device: String,
+    /// Sound files that cannot be opened for now. Meanwhile they are not [`File::intact`].
+    pub(super) unreadable: BTreeMap<Hash, Unreadable>,
+    /// Files that were withdrawn as unreadable, and that its node is about to find readable.
+    pub(super) readable_again: BTreeSet<Hash>,
     files: BTreeMap<Hash, File>,
     of_roll: BTreeMap<(RollId, Hash), ()>,
     used: u64,
@@ -75,6 +97,9 @@ impl Drive {
             since: 0,
             scrub_due: 0,
             bucket: None,
+            device: String::new(),
+            unreadable: BTreeMap::new(),
+            readable_again: BTreeSet::new(),
             files: BTreeMap::new(),
             of_roll: BTreeMap::new(),
             used: 0,
@@ -89,6 +114,10 @@ impl Drive {
     /// Whether a provider refuses to erase this file.
     pub(super) fn is_locked(&self, hash: Hash, now: u64) -> bool {
         self.bucket.as_ref().is_some_and(|bucket| bucket.is_locked(Object::Shard(hash), now))
+    }
+
+    pub(super) fn has_failed_to_read(&self, hash: &Hash) -> bool {
+        self.unreadable.get(hash) == Some(&Unreadable::Noticed)
     }
 
     /// Bytes that can be written.
@@ -124,12 +153,15 @@ impl Drive {
     pub fn remove(&mut self, hash: &Hash) -> bool {
         let Some(file) = self.files.remove(hash) else { return false };
         self.used -= file.bytes;
+        self.unreadable.remove(hash);
         self.of_roll.remove(&(file.roll, *hash));
         true
     }
 
     /// The bytes of a file are no longer what they were. Whether there was one.
     pub fn damage(&mut self, hash: &Hash) -> bool {
+        // Damage outlasts the permissions that kept it from being read.
+        self.unreadable.remove(hash);
         let found = self.files.get_mut(hash);
         found.is_some_and(|file| std::mem::replace(&mut file.intact, false))
     }

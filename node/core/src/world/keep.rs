@@ -22,7 +22,10 @@ impl<O: Observer> World<O> {
             match (open, there) {
                 (false, true) => self.open(machine, volume),
                 (true, false) => self.close(machine, volume),
-                (true, true) => self.tell_volume(machine, volume),
+                (true, true) => {
+                    self.adopt_readable(machine, volume);
+                    self.tell_volume(machine, volume);
+                }
                 (false, false) => self.tell_absent(machine, volume),
             }
             // To read a whole bucket again would cost too much.
@@ -155,9 +158,9 @@ fn info_of(drive: &Drive, refuses: u64) -> VolumeInfo {
         capacity: drive.capacity,
         free: drive.room(),
         site: drive.site.clone(),
-        device: String::new(),
+        device: drive.device.clone(),
         host: String::new(),
-        trust_declared: true,
+        trust_declared: drive.device.is_empty(),
         since: drive.since,
         absent: 0,
         refuses,

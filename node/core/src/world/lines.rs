@@ -66,8 +66,8 @@ impl<O: Observer> World<O> {
             return;
         }
         let is_loopback = self.machines[a].tender == Some(b) || self.machines[b].tender == Some(a);
-        if !is_loopback && !self.machines[a].public && !self.machines[b].public && !self.can_be_relayed(a, b)
-        {
+        let is_local = is_loopback || self.share_a_network(a, b);
+        if !is_local && !self.machines[a].public && !self.machines[b].public && !self.can_be_relayed(a, b) {
             return;
         }
         let knows =
@@ -156,6 +156,7 @@ impl<O: Observer> World<O> {
         let Some(running) = self.machines[machine].running_mut() else { return };
         if running.near.get(&peer) == Some(&Some(now)) {
             running.near.remove(&peer);
+            running.neighbours.remove(&peer);
             self.hear(machine, Event::Disconnected(id));
             self.stir();
         }

@@ -24,8 +24,10 @@ pub struct Machine {
     pub id: NodeId,
     /// What people call it.
     pub name: String,
-    /// Where it stands.
+    /// The site that it is declared to stand at.
     pub site: Site,
+    /// Where it really stands, once it has been taken somewhere.
+    pub place: Option<Site>,
     /// What its node is.
     pub role: Role,
     /// What its owner has set.
@@ -90,6 +92,8 @@ pub struct Running {
     pub waiting: BTreeMap<Token, Waiting>,
     /// Machines that the core takes for connected; those whose line broke, by when it will notice.
     pub near: BTreeMap<usize, Option<u64>>,
+    /// Machines that the core takes to be on its local network.
+    pub(super) neighbours: BTreeSet<usize>,
     /// The tick that counts: older ones were moved.
     pub turn: u64,
     /// When that is.
@@ -124,6 +128,7 @@ impl Machine {
             key,
             name,
             site,
+            place: None,
             role,
             settings: Settings::default(),
             home: Home::default(),
@@ -142,6 +147,10 @@ impl Machine {
             tender: None,
             life: 0,
         }
+    }
+
+    pub fn real_place(&self) -> &Site {
+        self.place.as_ref().unwrap_or(&self.site)
     }
 
     /// Its node, while it runs.
@@ -193,6 +202,7 @@ impl Running {
             open: BTreeSet::new(),
             waiting: BTreeMap::new(),
             near: BTreeMap::new(),
+            neighbours: BTreeSet::new(),
             turn: 0,
             tick_at: now,
             tokens: 0,

@@ -18,10 +18,12 @@ mod calm;
 mod carry;
 mod effects;
 mod keep;
+mod local;
 mod observer;
 mod power;
 mod queue;
 mod remake;
+mod unreadable;
 mod uplink;
 
 use std::collections::BTreeMap;
@@ -371,6 +373,7 @@ impl<O: Observer> World<O> {
         self.schedule_tick(machine, at.max(self.machines[machine].paused_until));
         self.look_at_volumes(machine);
         self.introduce(machine);
+        self.discover(machine);
         self.tend_bucket(machine, None);
         self.hear(machine, Event::Tick);
         true

@@ -15,6 +15,8 @@ pub struct Network {
     numbers: u64,
     /// Machines keep lines to a few others, not to all.
     pub sparse: bool,
+    /// Computers at one real place discover each other.
+    pub has_discovery: bool,
     /// The chance that a gossip message is lost.
     pub loss: f64,
     /// The chance that a gossip message comes twice.
