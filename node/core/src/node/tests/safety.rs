@@ -82,6 +82,11 @@ fn passed_check() -> DriveCheck {
 
 fn safe_library() -> (World, RollId) {
     let mut world = three_sites();
+    // Only a node with the reading key judges originals and the journal.
+    world.machines[1].role = Role::Studio;
+    world.part_from_all(1);
+    world.restart(1);
+    world.meet_all(1);
     let roll = ingested(&mut world, 1, 80, 2);
     world.pass(10_000);
     (world, roll)
