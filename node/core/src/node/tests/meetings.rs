@@ -127,3 +127,20 @@ fn the_owners_answer_settles_who_travels() {
     assert_eq!(visited(&world, LAPTOP), ["studio"]);
     assert!(world.node(FRIEND).meetings().iter().all(|meeting| meeting.is_confirmed));
 }
+
+#[test]
+fn a_meeting_with_a_stranger_expires_by_the_calendar_so_that_all_newcomers_agree() {
+    let mut world = with_laptop("home");
+    set_neighbours(&mut world, DESKTOP, LAPTOP, true);
+    let records = world.records(FRIEND);
+    world.part_from_all(FRIEND);
+    world.add(FRIEND, records);
+    world.meet(FRIEND, DESKTOP);
+    assert!(!world.node(FRIEND).has_answered(&id(LAPTOP)));
+    assert_eq!(world.node(FRIEND).meetings().len(), 1);
+
+    let grace = world.node(FRIEND).grace().site;
+    world.has_slept(grace + 60 * MINUTE);
+    world.tell(FRIEND, Event::Tick);
+    assert_eq!(world.node(FRIEND).meetings(), [], "however briefly this node has run");
+}

@@ -76,20 +76,34 @@ impl State {
     fn pairs_that_met(&self) -> Pairs {
         let manifest = self.manifest();
         // A computer that is gone for good could never withdraw its meetings.
-        let counts = |node: &NodeId| {
-            self.counts_within(self.grace(), node) && manifest.explanation(node) != Some(Explanation::Vpn)
+        let grace = self.grace();
+        let counts = |node: &NodeId, last_met: u64| {
+            let is_recent = self.now().wall.abs_diff(last_met) <= grace.node.max(grace.site);
+            self.may_still_exist(node)
+                && (self.has_answered(node) || is_recent)
+                && manifest.explanation(node) != Some(Explanation::Vpn)
         };
         let mut pairs = Pairs::new();
         for (observer, _) in manifest.members().iter() {
             for (other, met) in manifest.node(observer).into_iter().flat_map(|info| &info.neighbours) {
                 let is_current =
                     met.visit != Visit::Ended && met.after_move >= self.last_move(observer, other);
-                if is_current && counts(observer) && counts(other) {
+                if is_current && counts(observer, met.last_met) && counts(other, met.last_met) {
                     pairs.insert(pair(*observer, *other));
                 }
             }
         }
         pairs
+    }
+
+    /// The grace period of a member that has never answered runs from the day this node joined. It is ignored here, or two
+    /// newcomers with the same records would see different places.
+    fn may_still_exist(&self, node: &NodeId) -> bool {
+        if self.has_answered(node) {
+            self.counts_within(self.grace(), node)
+        } else {
+            self.manifest().members().get(node).is_some() && !self.manifest().is_lost(node)
+        }
     }
 
     fn meeting(&self, one: NodeId, other: NodeId, pairs: &Pairs) -> Option<Meeting> {
@@ -125,9 +139,7 @@ impl State {
         let site = manifest.stands_at(&node);
         let members = manifest.members().iter().map(|(id, _)| *id);
         let mut witnesses = members
-            .filter(|id| {
-                *id != node && manifest.stands_at(id) == site && self.counts_within(self.grace(), id)
-            })
+            .filter(|id| *id != node && manifest.stands_at(id) == site && self.may_still_exist(id))
             .peekable();
         let missed_it =
             |witness| pairs.contains(&pair(witness, node)) && !pairs.contains(&pair(witness, other));
