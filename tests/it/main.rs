@@ -54,6 +54,7 @@ mod meeting;
 mod mishaps;
 mod model;
 mod names;
+mod normal_week;
 mod notify;
 mod packing;
 mod pasted;

@@ -68,6 +68,10 @@ fn systemd_hears_that_a_node_answers_lives_and_stops() {
     // Ready means that a command is answered at once.
     cluster.ask("studio", &words!["nodes", "--timeout", "1s"]).done();
     manager.hears("STATUS=All photos are safe");
+    // One drive cannot meet the rule.
+    crate::support::photos::one(&cluster.place("card"), "1.CR3", 1, 1000);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    manager.hears("STATUS=Some photos are at risk");
     manager.forget();
     manager.hears("WATCHDOG=1");
     node.terminate();

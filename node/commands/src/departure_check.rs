@@ -1,18 +1,24 @@
-//! A computer that is being retired tells the others whether it still has files to back up, deliveries to withdraw, or guests.
+//! Only a computer itself knows its folders and guests. While it, or one of its drives, is being retired, it reports to the others
+//! whether any of those are still needed.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use safelight_common::{Failure, Signal, timing};
 use safelight_engine::tasks::{Job, Next, Worker};
-use safelight_engine::workers::housekeeping::publish_backlog;
+use safelight_engine::workers::housekeeping::{publish_backlog, publish_erasable};
 use safelight_library::workers;
 use safelight_proto::record::Leaver;
 
 use crate::app::App;
 use crate::guests::document::{GuestDoc, GuestsDoc};
 use crate::links::recall;
+use crate::status::{Shoots, snapshot};
 use crate::takeover::handover::Handover;
+
+/// The pause after a check of the drives is so many times as long as the check.
+const PAUSE_FACTOR: u32 = 50;
 
 /// Publishes whether this computer has a backlog, while it is being retired.
 pub struct Departure {
@@ -57,5 +63,43 @@ impl Worker for Departure {
 
     fn pause(_cost: Duration) -> Duration {
         timing().due_check.active
+    }
+}
+
+/// Publishes which of this computer's leaving drives hold no folder or guest that is needed.
+pub struct ErasableDrives(pub Arc<App>);
+
+impl Worker for ErasableDrives {
+    const JOB: Job = Job { name: "erasable-drives", activity: "checking whether a drive can be retired" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.0.engine.core.changed(), &self.0.library.backlog.changed]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let engine = &self.0.engine;
+        let open = Vec::from_iter(engine.volumes.open().iter().map(|volume| volume.id()));
+        let leaving = engine.core.ask(move |node| {
+            BTreeSet::from_iter(
+                open.into_iter().filter(|id| node.manifest().is_retired(&Leaver::Volume(*id))),
+            )
+        });
+        let mut leaving = leaving.await?;
+        if leaving.is_empty() {
+            publish_erasable(engine, leaving).await?;
+            return Ok(Next::OnChange);
+        }
+        // Every node judges the shards itself, so only the rest of the inventory is reported.
+        let volumes = snapshot(&self.0, Shoots::None).await?.volumes;
+        leaving.retain(|id| {
+            volumes.iter().any(|volume| volume.id == id.to_string() && volume.kept_for.is_empty())
+        });
+        publish_erasable(engine, leaving).await?;
+        // Work in a folder and the needs of a guest change without a signal.
+        Ok(Next::Within(engine.period(timing().due_check)))
+    }
+
+    fn pause(cost: Duration) -> Duration {
+        timing().pause(timing().due_check.active, cost * PAUSE_FACTOR)
     }
 }

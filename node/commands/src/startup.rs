@@ -76,6 +76,7 @@ impl RunningApp {
         let tasks = &mut running.tasks;
         tasks.start(alerting::Alerts::new(&app));
         tasks.start(departure_check::Departure::new(&app));
+        tasks.start(departure_check::ErasableDrives(Arc::clone(&app)));
         // A vault reads neither catalogs nor the journal.
         if running.engine.has_reading_key() {
             tasks.start(backlog_report::BacklogReport::new(&app.library));

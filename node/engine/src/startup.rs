@@ -126,6 +126,7 @@ impl Running {
             confirmed: Default::default(),
             studio_report: None.into(),
             has_backlog: None.into(),
+            erasable: None.into(),
             headroom: Default::default(),
             alert_channels,
             tended: loaded.tended.take(),

@@ -1,10 +1,10 @@
 //! What a node says of itself.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::convert::within;
 use super::{Hlc, RecordError};
-use crate::id::{NodeId, ShootId};
+use crate::id::{NodeId, ShootId, VolumeId};
 use crate::{limit, schema};
 
 type Result<T> = std::result::Result<T, RecordError>;
@@ -38,6 +38,8 @@ pub struct NodeInfo {
     pub cut_off: BTreeMap<NodeId, String>,
     /// The members that it has met on a local network.
     pub neighbours: BTreeMap<NodeId, Neighbour>,
+    /// Its leaving volumes whose drives hold no folder or guest that is still needed. `None` from earlier versions, buckets and guests.
+    pub erasable: Option<BTreeSet<VolumeId>>,
 }
 
 /// A meeting with another member on a local network.
@@ -138,6 +140,10 @@ pub(super) fn to_schema(b: &NodeInfo) -> schema::Node {
         first: b.first.iter().map(|id| id.0.to_vec()).collect(),
         cut_off: b.cut_off.iter().map(cut_off).collect(),
         neighbours: b.neighbours.iter().map(neighbour_to_schema).collect(),
+        erasable: b
+            .erasable
+            .as_ref()
+            .map(|all| schema::Erasable { volumes: all.iter().map(|id| id.0.to_vec()).collect() }),
     }
 }
 
@@ -212,5 +218,9 @@ pub(super) fn from_schema(b: schema::Node) -> Result<NodeInfo> {
             .collect(),
         cut_off: b.cut_off.into_iter().filter_map(cut_off_from_schema).take(limit::CUT_OFF_VAULTS).collect(),
         neighbours: b.neighbours.iter().filter_map(neighbour_from_schema).take(limit::NEIGHBOURS).collect(),
+        erasable: b.erasable.map(|all| {
+            let valid = all.volumes.iter().filter_map(|id| VolumeId::from_slice(id).ok());
+            valid.take(limit::ERASABLE_VOLUMES).collect()
+        }),
     })
 }

@@ -2,6 +2,8 @@
 
 mod advice;
 mod guests;
+#[cfg(target_os = "linux")]
+mod inventory;
 mod moving;
 mod originals;
 mod pages;

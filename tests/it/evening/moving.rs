@@ -59,6 +59,39 @@ fn work_on_the_old_laptop_is_stored_after_it_has_handed_over() {
     assert_same(&tree(&jobs), &cluster.restore_all("new", "back", &[]));
 }
 
+#[test]
+fn a_folder_of_the_same_name_on_the_new_laptop_does_not_pass_for_the_old_one() {
+    let mut cluster = laptop();
+    let [old, parked, new] = ["her/Pictures", "parked", "new user/Pictures"].map(|name| cluster.place(name));
+    protect(&cluster, &old);
+    let photos = tree(&old);
+    cluster.join_studio("new", &["ssd"]);
+    cluster.start("new");
+    eventually(|| {
+        let told = cluster.ask("new", &words!["history"]).out;
+        told.contains("Pictures").then_some(()).ok_or(told)
+    });
+    cluster.until("new", "it has all lists", |status| status["verdict"] == "safe");
+    // The new laptop must not find the old one's folder at its path.
+    cluster.stop("studio");
+    fs::rename(&old, &parked).expect("hidden");
+    cluster.ask("new", &words!["takeover", "studio"]).done();
+    one(&new, "Wallpaper/1.jpg", 9, 1000);
+    cluster.ask("new", &words!["watch", "add", new, "--shoot-per-folder"]).done();
+    fs::rename(&parked, &old).expect("back");
+    cluster.start("studio");
+    cluster.introduce("studio", "new");
+
+    cluster.until("studio", "it asks", |status| warns(status, "new replaces this computer"));
+    cluster.ask("studio", &words!["retire", "studio"]).done();
+    cluster.ask("studio", &words!["volume", "eject", cluster.volume("studio", "usb")]).done();
+    let status = cluster.until("new", "her files are missing", |status| warns(status, "missing in"));
+    assert!(!warns(&status, "may wipe"), "{status:#}");
+    cluster.ask("new", &words!["working", "restore", "--folder", new]).done();
+    fs::remove_dir_all(new.join("Wallpaper")).expect("removed");
+    assert_same(&photos, &new);
+}
+
 #[cfg(target_os = "linux")]
 #[test]
 fn a_new_laptop_gets_folders_drives_and_buckets_and_uploads_no_photo_again() {

@@ -139,6 +139,7 @@ fn document(concern: &Concern) -> ConcernDoc {
         | Cause::HoldsOriginals { .. }
         | Cause::HoldsUnstoredWork { .. }
         | Cause::HoldsGuest { .. }
+        | Cause::InventoryUnknown(_)
         | Cause::LeaverUnconfirmed
         | Cause::HostsGuests
         | Cause::FoldersNotMoved

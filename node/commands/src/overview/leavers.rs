@@ -61,10 +61,9 @@ impl Leavers {
 /// Names what a drive holds besides the library's shards.
 fn explain(node: &Node, local: &Local, gathered: &Gathered, refusal: &Refusal) -> Vec<Notice> {
     let name = |volume| public(&drive_name(node, local, &volume));
-    // Files that are still being stored are normal while the shards move, too.
     let is_emptied = !refusal.causes().any(|cause| matches!(cause, Cause::ShardsNeeded(_)));
     let sentences = refusal.causes().filter_map(|cause| match cause {
-        Cause::HoldsUnstoredWork { volume, folder } if is_emptied => Some(notice!(
+        Cause::HoldsUnstoredWork { volume, folder } => Some(notice!(
             "kept-for-folder",
             "{} is still needed: it also holds {}, where some work is not backed up. Do not erase it. Close your \
              editor, and see to the other warnings about that folder",
@@ -93,6 +92,13 @@ fn explain(node: &Node, local: &Local, gathered: &Gathered, refusal: &Refusal) -
             name(volume),
             plain(&gathered.guests.guests[guest].name),
             Step::Guests
+        )),
+        Cause::InventoryUnknown(volume) if is_emptied => Some(notice!(
+            "kept-by-host",
+            "{} may still be needed for a folder or a guest on the same drive. Do not erase it yet. If this stays, look on \
+             that computer: {}",
+            name(volume),
+            Step::Status.there()
         )),
         _ => None,
     });

@@ -86,7 +86,7 @@ pub struct VolumeDoc {
     /// Why it cannot be used in full although it is plugged in, and how to fix that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<Notice>,
-    /// While it is leaving: the folders and guests on the same drive that keep it from being retired. Known on its own node only.
+    /// While it is leaving: the folders and guests on the same drive that keep it from being retired.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub kept_for: Vec<Notice>,
 }

@@ -171,6 +171,7 @@ impl Concern {
             | Cause::HoldsOriginals { .. }
             | Cause::HoldsUnstoredWork { .. }
             | Cause::HoldsGuest { .. }
+            | Cause::InventoryUnknown(_)
             | Cause::LeaverUnconfirmed
             | Cause::HostsGuests
             | Cause::FoldersNotMoved

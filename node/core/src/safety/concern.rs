@@ -164,6 +164,8 @@ pub enum Cause {
         volume: VolumeId,
         guest: usize,
     },
+    /// The volume is on another computer, which has not confirmed that its drive holds nothing else that is needed.
+    InventoryUnknown(VolumeId),
     /// The computer has not confirmed that the library has all of its files.
     LeaverUnconfirmed,
     /// The computer keeps backups for guests.

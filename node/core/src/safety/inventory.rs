@@ -85,6 +85,10 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
     let goes_with_drive =
         |location: &Location| is_retired_alone && !location.is_system_drive && is_on_drive(location);
 
+    if is_retired_alone && awaits_its_host(node, volume) {
+        causes.push(Cause::InventoryUnknown(volume));
+    }
+
     for (folder, state) in computer.folders.iter().enumerate() {
         if state.has_unstored_work && is_on_drive(&state.location) {
             causes.push(Cause::HoldsUnstoredWork { volume, folder });
@@ -103,6 +107,14 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
         causes.push(Cause::StandsInForOriginals(volume));
     }
     causes
+}
+
+/// Only the computer that a drive is plugged into knows its folders and guests. Returns whether that is another computer, and has
+/// yet to report that none of them is needed.
+fn awaits_its_host(node: &Node, volume: VolumeId) -> bool {
+    let Some((host, info)) = node.manifest().volume(&volume) else { return false };
+    let erasable = node.manifest().node(&host).and_then(|host| host.erasable.as_ref());
+    host != node.id() && info.absent == 0 && erasable.is_some_and(|erasable| !erasable.contains(&volume))
 }
 
 /// Whether erasing the drive with `volume` may destroy what lies at `location`. Drives that cannot be told apart count as one.

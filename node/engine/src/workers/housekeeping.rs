@@ -1,10 +1,12 @@
 //! What a node looks after by the clock, beside its drives: the core hears of time, and others of this node's addresses.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use safelight_common::{Failure, Signal, timing};
 use safelight_core::event::Event;
+use safelight_proto::id::VolumeId;
 use safelight_proto::limit;
 use safelight_proto::record::{Body, Leaver, NodeInfo};
 
@@ -46,6 +48,7 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
     let addresses = all.filter(|text| text.len() <= limit::ADDRESS_BYTES).take(limit::ADDRESSES).collect();
     let (ways, phrase_checked) = ((engine.alert_channels)(), phrase_quiz::checked_here(&engine.store));
     let may_have_backlog = may_have_backlog(engine).await?;
+    let erasable = erasable(engine).await?;
     let StudioReport { backlog, predecessors } = studio_report(engine).await?;
     let gate = engine.tended.is_none().then_some(&engine.gate);
     let info = NodeInfo {
@@ -54,6 +57,7 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
         ways,
         phrase_checked,
         may_have_backlog,
+        erasable,
         backlog,
         predecessors,
         first: settings::first_shoot(&engine.store),
@@ -85,6 +89,22 @@ async fn may_have_backlog(engine: &Engine) -> Result<bool, Stopped> {
         false => is_studio,
     });
     asked.await
+}
+
+/// Reports which of this computer's leaving drives may be erased, as far as its folders and guests are concerned.
+pub async fn publish_erasable(engine: &Arc<Engine>, volumes: BTreeSet<VolumeId>) -> Result<(), Stopped> {
+    let volumes: BTreeSet<_> = volumes.into_iter().take(limit::ERASABLE_VOLUMES).collect();
+    let is_news = engine.erasable.lock().replace(volumes.clone()) != Some(volumes);
+    if is_news { publish_node_record(engine).await } else { Ok(()) }
+}
+
+/// After a start, a node that has reported before names no drive until it has checked them again.
+async fn erasable(engine: &Engine) -> Result<Option<BTreeSet<VolumeId>>, Stopped> {
+    let has_reported = engine
+        .core
+        .ask(|node| node.manifest().node(&node.id()).is_some_and(|info| info.erasable.is_some()))
+        .await?;
+    Ok(engine.erasable.lock().clone().or_else(|| has_reported.then(BTreeSet::new)))
 }
 
 /// What this node tells of its backlog and its predecessors.

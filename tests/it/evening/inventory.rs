@@ -1,0 +1,51 @@
+//! A drive is retired only when nothing on it is needed, whichever computer is asked.
+
+use serde_json::Value;
+
+use super::{laptop, protect};
+use crate::support::{Cluster, column, warns};
+use crate::trees::Plugged;
+use crate::words;
+
+fn has_retired_drive(status: &Value) -> bool {
+    column(&status["volumes"], "state").contains(&"retired".into())
+}
+
+#[test]
+fn a_drive_with_originals_is_not_retired_until_their_folder_is_given_up() {
+    let cluster = laptop();
+    let drive = cluster.place("Old");
+    let Some(_plugged) = Plugged::at(&drive, &cluster.place("image"), "ext4") else { return };
+    let weddings = drive.join("Weddings");
+    protect(&cluster, &weddings);
+    let backup = drive.join("Safelight");
+    cluster.ask("studio", &words!["volume", "add", format!("{},media=usb", backup.display())]).done();
+    let retiring = cluster.ask("studio", &words!["volume", "retire", backup]).done();
+    assert!(retiring["volumes"][0]["kept_for"].to_string().contains("Weddings"), "{retiring:#}");
+
+    let status =
+        cluster.until("friend", "it waits for the studio", |status| warns(status, "folder or a guest"));
+    assert!(!has_retired_drive(&status) && !has_retired_drive(&cluster.status("studio")), "{status:#}");
+    cluster.ask("studio", &words!["watch", "remove", weddings]).done();
+    cluster.until("studio", "it may go", has_retired_drive);
+    cluster.until("friend", "it may go", has_retired_drive);
+}
+
+#[test]
+fn a_drive_with_the_backup_of_a_guest_is_not_retired() {
+    let guest = Cluster::easily_safe();
+    let host = Cluster::easily_safe();
+    let drive = host.place("Big");
+    let Some(_plugged) = Plugged::at(&drive, &host.place("image"), "ext4") else { return };
+    let backup = drive.join("Safelight");
+    host.ask("studio", &words!["volume", "add", format!("{},media=usb", backup.display())]).done();
+    let room = format!("{},media=usb,capacity=50MB", drive.join("Anna").display());
+    let code = guest.invite("studio");
+    host.ask("studio", &words!["join", code, "--name", "ben", "--site", "ben", "--volume", room]).done();
+    guest.until_online("studio", 2);
+
+    host.ask("studio", &words!["volume", "retire", backup]).done();
+    let status =
+        host.until("studio", "it names the guest", |status| warns(status, "the backup that you keep for"));
+    assert!(!has_retired_drive(&status), "{status:#}");
+}
