@@ -12,7 +12,7 @@ use safelight_library::workers;
 use safelight_proto::record::Leaver;
 
 use crate::app::App;
-use crate::guests::document::{GuestDoc, GuestsDoc};
+use crate::guests::document::GuestsDoc;
 use crate::links::recall;
 use crate::status::{Shoots, snapshot};
 use crate::takeover::handover::Handover;
@@ -51,7 +51,7 @@ impl Worker for Departure {
         let is_all_withdrawn = recall::still_open(engine).await.is_ok_and(|open| open.is_empty());
         // In a move, the new computer learns of guests from the handover, and has to see this one retired to fetch its last changes.
         let keeps_guests = Handover::of(&self.app).is_none()
-            && GuestsDoc::of(&self.app.hosting).await.guests.iter().any(GuestDoc::is_needed);
+            && GuestsDoc::of(&self.app.hosting).await.guests.iter().any(|guest| guest.is_needed);
         let has_backlog = workers::has_backlog(&self.app.library) || !is_all_withdrawn || keeps_guests;
         let busy_at = self.busy_at.filter(|_| !has_backlog).unwrap_or_else(Instant::now);
         self.busy_at = Some(busy_at);

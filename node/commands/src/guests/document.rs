@@ -46,13 +46,9 @@ pub struct GuestDoc {
     pub may_go: bool,
     /// Nothing can be stored or read for it.
     pub is_broken: bool,
-}
-
-impl GuestDoc {
-    /// Whether its drive has to be kept. A guest whose node does not run may be removed, but nobody knows whether it needs its pieces.
-    pub fn is_needed(&self) -> bool {
-        !self.may_go || self.is_broken && self.folder.is_empty() && self.addresses.is_empty()
-    }
+    /// Its drive has to be kept. A guest whose node does not run may be removed, but nobody knows whether it needs its pieces.
+    #[serde(skip)]
+    pub is_needed: bool,
 }
 
 impl GuestsDoc {
@@ -71,6 +67,7 @@ impl GuestsDoc {
                 state: format!("It does not run: {why}."),
                 is_broken: true,
                 may_go: true,
+                is_needed: true,
                 ..GuestDoc::default()
             };
             guests.push(GuestDoc { name, ..described.unwrap_or_else(broken) });
@@ -123,6 +120,7 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
     // A guest who is leaving needs all of it until `may_go`.
     let staying = node.ledger().keys().filter(|_| ends_ms.is_none());
     let held_bytes = staying.map(|volume| node.bytes_awaiting_consent(volume)).sum();
+    let may_go = is_spare || is_over || is_given_up || !node.belongs();
     let state = match ends_ms {
         _ if !node.belongs() => {
             "Their library has shut this computer out. Ask them before you delete anything.".into()
@@ -177,7 +175,8 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
         addresses: engine.net.addresses().iter().map(ToString::to_string).collect(),
         state,
         is_leaving: ends_ms.is_some(),
-        may_go: is_spare || is_over || is_given_up || !node.belongs(),
+        may_go,
+        is_needed: !may_go,
         is_broken,
     }
 }

@@ -28,7 +28,7 @@ pub async fn guests_as_evidence(
             Some(Ok(engine)) if is_any_leaving => locate_guest(host, engine).await,
             _ => locate(host, None, None),
         };
-        all.push(Guest { location, is_needed: guest.is_needed() });
+        all.push(Guest { location, is_needed: guest.is_needed });
     }
     Ok(all)
 }

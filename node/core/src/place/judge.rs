@@ -12,7 +12,7 @@ use super::{
     shard_room,
 };
 
-/// A shoot's status under its rule; the library has the worst of its shoots'.
+/// The state of a shoot's shards under its rule. This is evidence for [`safety`](crate::safety), and is never shown by itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Verdict {
     /// The rule is met by counting holdings.
@@ -41,11 +41,6 @@ impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(self.word())
     }
-}
-
-/// The worst of the shoots' verdicts; an empty library is safe.
-pub fn library_verdict(shoots: impl IntoIterator<Item = Verdict>) -> Verdict {
-    shoots.into_iter().max().unwrap_or(Verdict::Safe)
 }
 
 /// A shoot, judged.

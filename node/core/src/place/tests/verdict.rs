@@ -1,9 +1,7 @@
 //! Verdicts, their reasons and their remedies.
 
 use super::*;
-use crate::place::{
-    Addition, FatalLoss, Files, Judgement, Remedy, Verdict, evaluate, library_verdict, what_helps,
-};
+use crate::place::{Addition, FatalLoss, Files, Judgement, Remedy, Verdict, evaluate, what_helps};
 
 fn rates() -> LossRates {
     LossRates::default()
@@ -63,8 +61,6 @@ fn met_is_safe_and_an_empty_library_too() {
     );
     assert_eq!(judgement.standing.copies.survives_volumes, 2);
     assert_eq!(judge(&three(), &rule("3-2-1"), &rates(), None, &[]).verdict, Verdict::Safe);
-    assert_eq!(library_verdict([]), Verdict::Safe);
-    assert_eq!(library_verdict([Verdict::Safe, Verdict::AtRisk, Verdict::CatchingUp]), Verdict::AtRisk);
 }
 
 #[test]
