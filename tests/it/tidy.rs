@@ -182,3 +182,19 @@ fn the_top_modules_of_a_crate_form_no_cycle() {
     }
     assert_none(graph.into_keys().collect(), "these modules are in a cycle, or depend on one");
 }
+
+#[test]
+fn only_the_safety_module_turns_shards_into_a_verdict() {
+    // The compiler keeps other crates from constructing a safe verdict. This covers the two crates that define one, and `forecast`,
+    // which makes a verdict without any evidence.
+    let outside = |name: &str| {
+        name.starts_with("node/")
+            && !name.starts_with("node/core/src/safety/")
+            && name != "node/common/src/verdict.rs"
+    };
+    let sources = sources();
+    let in_common = |name: &str| outside(name) && name.starts_with("node/common/");
+    assert_none(lines_with(&sources, &in_common, &["Verdict::Safe"]), "only an assessment may be safe");
+    let not_plan = |name: &str| outside(name) && !name.starts_with("node/commands/src/plan/");
+    assert_none(lines_with(&sources, &not_plan, &["safety::forecast"]), "only `plan` supposes a verdict");
+}

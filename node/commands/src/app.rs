@@ -5,7 +5,6 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use safelight_common::Notice;
 use safelight_core::files::arrivals::Arrivals;
-use safelight_core::safety::Succession;
 use safelight_engine::Engine;
 use safelight_engine::hosting::Hosting;
 use safelight_engine::tending::Tending;
@@ -17,6 +16,7 @@ use safelight_proto::vocabulary::Site;
 use crate::accounts::People;
 use crate::alerts::notifier::Notifier;
 use crate::board::Board;
+use crate::overview::moves::Moves;
 use crate::web_server::WebServer;
 
 /// The lower layers, and the state that concerns people.
@@ -37,15 +37,6 @@ pub struct App {
     /// Why the last change of the set-up is not in the journal.
     pub(crate) setup_problem: Mutex<Option<Notice>>,
     pub(crate) web: Arc<dyn WebServer>,
-}
-
-/// The state of a move to or from this computer.
-#[derive(Clone, Default)]
-pub struct Moves {
-    /// The owner's next steps.
-    pub steps: Vec<Notice>,
-    /// The old computers whose drives and buckets have all moved here.
-    pub finishing: Vec<(NodeId, Succession)>,
 }
 
 impl App {

@@ -26,10 +26,10 @@ use safelight_proto::record::Leaver;
 use safelight_store::Store;
 
 use crate::action::Action;
-use crate::app::{App, Moves};
+use crate::app::App;
 use crate::bucket::add::BucketAdd;
 use crate::departure::say_retired;
-use crate::overview::moves::folders_not_moved;
+use crate::overview::moves::{Moves, folders_not_moved};
 use crate::takeover::folders::{FormerFolder, on_its_drive};
 use crate::takeover::handover::{self, Handover, heir, movable};
 use crate::takeover::others::Other;

@@ -23,14 +23,14 @@ const JUDGED_MOMENTS: usize = 64;
 /// The rolls with the latest snapshots of this computer's folders.
 pub async fn recent_pages(engine: &Engine) -> Result<BTreeSet<RollId>, Failure> {
     let me = engine.me;
-    let pages = with_store(engine, move |store| {
+    with_store(engine, move |store| {
         let mut pages = BTreeSet::new();
         for history in store.histories(|history| history.studio == me && history.subject.is_folder(), 0)? {
             pages.extend(store.pages_of(history.id, JUDGED_MOMENTS)?);
         }
         Ok(pages)
-    });
-    Ok(pages.await?)
+    })
+    .await
 }
 
 /// Whether some of the `chosen` pages of the journal are still on their way to other places.

@@ -90,7 +90,7 @@ fn explain(node: &Node, local: &Local, gathered: &Gathered, refusal: &Refusal) -
             "{} is still needed: it also holds the backup that you keep for {}. Do not erase the drive or give it away \
              until that guest has moved: {}",
             name(volume),
-            plain(&gathered.guests.guests[guest].name),
+            plain(&gathered.guest_names[guest]),
             Step::Guests
         )),
         Cause::InventoryUnknown(volume) if is_emptied => Some(notice!(

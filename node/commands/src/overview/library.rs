@@ -8,6 +8,7 @@ use safelight_core::node::Node;
 use safelight_core::safety::{self, Cause};
 use safelight_engine::home_disk;
 use safelight_engine::phrase_quiz::PhraseDoc;
+use safelight_library::Library;
 use safelight_library::shoots::{ShootDoc, all_shoots, guess_shoot, report_guess};
 use safelight_library::timetable::Timetable;
 
@@ -16,14 +17,14 @@ use super::document::{HoursDoc, PauseDoc, StatusDoc};
 use super::evidence::Gathered;
 use super::leavers::Leavers;
 use super::local::Local;
+use super::moves::Moves;
 use super::nodes::assessed_nodes;
 use super::transfers::{carriers, carriers_under_way, closed_hours, offers, pauses, transfers};
 use super::volumes::volumes;
 use super::{
     certificates, concerns, elsewhere, links, members, moves, questions, shoot, silence, versions, warnings,
 };
-use crate::app::{App, Moves};
-use crate::board::Row;
+use crate::board::{Board, Row};
 
 /// The parts of the document that are not evidence.
 pub struct Extras {
@@ -47,15 +48,15 @@ pub enum Shoots {
 /// `status`, of all shoots or of one.
 pub fn status(
     node: &Node,
-    app: &App,
+    library: &Library,
+    board: &mut Board,
     local: &Local,
     gathered: Gathered,
     extras: Extras,
     shoots: Shoots,
 ) -> Result<StatusDoc, Failure> {
-    let engine = &app.engine;
+    let engine = &library.engine;
     let names = &engine.names;
-    let mut board = app.board.lock();
     let sight = board.update(node, names);
     #[cfg(debug_assertions)]
     board.assert_current(node, names);
@@ -81,7 +82,7 @@ pub fn status(
         Shoots::Named(text, reporter) => {
             let shoot = guess_shoot(&all_shoots(node, names), &text)?;
             report_guess(&shoot, &text, &reporter);
-            let backlog = app.library.backlog.document(Some(shoot.name.as_deref().unwrap_or_default()));
+            let backlog = library.backlog.document(Some(shoot.name.as_deref().unwrap_or_default()));
             let row = board.row(&shoot);
             let narrowed = row.map(|(position, _)| whole.narrowed_to(position, backlog.unstored()));
             (Vec::from_iter(row), narrowed.unwrap_or(whole), backlog)
@@ -135,7 +136,7 @@ pub fn status(
     all_warnings.extend(warnings::gone_for_good(&nodes, &silent, &documents));
     all_warnings.extend(extras.advice);
     all_warnings.extend(moving);
-    all_warnings.extend(gathered.guests.warnings());
+    all_warnings.extend(gathered.guest_warnings.iter().cloned());
 
     let causes = || assessment.concerns().iter().map(|concern| concern.cause);
     let other_backlogs = causes().filter_map(|cause| match cause {

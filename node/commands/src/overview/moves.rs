@@ -4,12 +4,20 @@ use safelight_common::notice::public;
 use safelight_common::units::plain;
 use safelight_common::{Notice, Step, notice};
 use safelight_core::node::Node;
-use safelight_core::safety::{self, Action, Cause, Evidence};
-
-use crate::app::Moves;
+use safelight_core::safety::{self, Action, Cause, Evidence, Succession};
+use safelight_proto::id::NodeId;
 
 /// The code of the notice that the old computer is needed no longer.
 pub const MAY_WIPE: &str = "may-wipe";
+
+/// The state of a move to or from this computer.
+#[derive(Clone, Default)]
+pub struct Moves {
+    /// The owner's next steps.
+    pub steps: Vec<Notice>,
+    /// The old computers whose drives and buckets have all moved here.
+    pub finishing: Vec<(NodeId, Succession)>,
+}
 
 pub fn steps(node: &Node, evidence: &Evidence, moves: &Moves) -> Vec<Notice> {
     let mut steps = moves.steps.clone();

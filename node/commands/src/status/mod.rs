@@ -1,5 +1,7 @@
 //! `status`: whether the library is safe, and what to do if not.
 
+mod evidence;
+
 use std::sync::Arc;
 
 use safelight_common::{Failure, Notice, Outcome, Reporter, Verdict};
@@ -10,10 +12,10 @@ use safelight_library::ingest::suspects;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use self::evidence::gather;
 use crate::action::Action;
 use crate::app::App;
 use crate::overview::document::StatusDoc;
-use crate::overview::evidence::gather;
 pub use crate::overview::library::Shoots;
 use crate::overview::library::{self, Extras};
 use crate::overview::local::local_state;
@@ -53,7 +55,12 @@ pub async fn snapshot(app: &Arc<App>, shoots: Shoots) -> Result<StatusDoc, Failu
     catalogs::measure_deleted(&app.engine).await?;
     let local = local_state(&app.engine);
     let shared = Arc::clone(app);
-    app.engine.core.ask(move |node| library::status(node, &shared, &local, gathered, extras, shoots)).await?
+    app.engine
+        .core
+        .ask(move |node| {
+            library::status(node, &shared.library, &mut shared.board.lock(), &local, gathered, extras, shoots)
+        })
+        .await?
 }
 
 /// The library's verdict alone.
