@@ -97,7 +97,10 @@ fn an_open_capture_one_catalog_is_backed_up_without_its_lock_and_is_not_written_
     ["writelock", "Adjustments/1.comask"]
         .iter()
         .for_each(|name| write(&work.join("M.cocatalog"), name, b"x"));
-    let listed = || cluster.ask("studio", &words!["files", "--folder", work]).out;
+    let listed = || {
+        let reply = cluster.ask("studio", &words!["files", "--folder", work]);
+        serde_json::from_str::<serde_json::Value>(&reply.out).unwrap_or_default()["files"].to_string()
+    };
     cluster.until("studio", "the mask is in", |_| listed().contains("1.comask"));
     assert!(!listed().contains("writelock"));
     let mask = "M.cocatalog/Adjustments/1.comask";

@@ -1,6 +1,6 @@
 //! Files that `delete` leaves in their shoot, because another job's folder has them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_common::units::{counted, sample};
 use safelight_common::{Failure, Notice, notice};
@@ -26,6 +26,10 @@ pub(super) async fn guests(
     let members = Members::of(&app.engine, shoot, &Listing::of(&app.engine, shoot, Vec::new()).await?);
     let mut guests = Vec::new();
     for folder in Folder::all(&app.library) {
+        // Photos may have been dragged a moment ago.
+        if is_whole_shoot && folder.is_here() {
+            folder.shared.catch_up().await;
+        }
         guests.extend(guests_in(&folder, &members).await?);
     }
     if is_whole_shoot {
@@ -42,13 +46,21 @@ pub(super) fn spare(
     chosen: Option<Chosen>,
     guests: &[Guest],
 ) -> Result<(Chosen, Option<Notice>), Failure> {
-    let contents: BTreeSet<_> = guests.iter().map(|guest| guest.file.hash).collect();
     let files: Vec<_> = listing.files(shown(shoot)).collect();
-    let spared_paths: BTreeSet<Vec<u8>> = files
-        .iter()
-        .filter(|file| contents.contains(&file.entry().hash))
-        .map(|file| file.latest_path())
-        .collect();
+    let mut paths_by_content: BTreeMap<_, BTreeSet<Vec<u8>>> = BTreeMap::new();
+    for file in &files {
+        paths_by_content.entry(file.entry().hash).or_default().insert(file.latest_path());
+    }
+    let mut spared_paths = BTreeSet::new();
+    for Guest { file, .. } in guests {
+        let Some(paths) = paths_by_content.get(&file.hash) else { continue };
+        // Sidecars often have equal bytes. Unless the name identifies the guest, every file with its content stays.
+        if paths.contains(&file.name) {
+            spared_paths.insert(file.name.clone());
+        } else {
+            spared_paths.extend(paths.iter().cloned());
+        }
+    }
     let meant = chosen.map(|chosen| chosen.only_places());
     let mut going = Chosen::default();
     let mut spared = 0;

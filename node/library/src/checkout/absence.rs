@@ -47,6 +47,11 @@ impl Folder {
         Ok(self.state()?.place.and_then(|place| place.device).unwrap_or(place::UNKNOWN_DEVICE.into()))
     }
 
+    /// Whether the last scan found it. Never blocks.
+    pub fn is_here(&self) -> bool {
+        self.shared.is_here.load(Ordering::Relaxed)
+    }
+
     /// Whether it was deleted or moved, or its drive was replaced. Never blocks.
     pub fn is_gone(&self) -> bool {
         self.shared.is_gone.load(Ordering::Relaxed)
