@@ -85,6 +85,10 @@ fn edits_follow_their_photo_to_its_new_name() {
         let (card, edit) = (cluster.place(camera), cluster.place(&format!("edit {camera}")));
         shoot(&card, "IMG_1", camera, "2021:11:21 14:30:05");
         write(&edit, "DCIM/IMG_1.xmp", camera.as_bytes());
+        // With the very date of the card's sidecar, it would be another reading of that and no edit.
+        let saved = std::fs::File::options().write(true).open(edit.join("DCIM/IMG_1.xmp"));
+        let later = std::time::SystemTime::now() + std::time::Duration::from_secs(5);
+        saved.and_then(|file| file.set_modified(later)).expect("dated");
         cluster.ingest("studio", &card, camera);
         cluster.ingest("studio", &edit, camera);
     }

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use crate::support::camera::{jpeg, shoot};
 use crate::support::folders::chmod;
-use crate::support::moments::{State, fire, state, studio_and_friend, until_moment};
+use crate::support::moments::{State, fire_destroying, state, studio_and_friend, until_moment};
 use crate::support::photos::write;
 use crate::support::{Cluster, Seeded, column, fs};
 use crate::words;
@@ -109,7 +109,7 @@ fn a_folder_comes_back_as_it_was_at_every_moment() {
             until_moment(&cluster, "studio", &work, &moments[moments.len() - 1].1);
         }
         fs::remove_dir_all(cluster.place("card")).expect("formatted");
-        fire(&mut cluster, &[]);
+        fire_destroying(&mut cluster, &[&work], &[]);
         let again = cluster.place("again");
         cluster.ask("new", &words!["config", "working.folder", again]).done();
         cluster.ask("new", &words!["working", "restore"]).done();

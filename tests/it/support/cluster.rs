@@ -282,7 +282,11 @@ impl Cluster {
         let online = |status: &Value| {
             let all = |key: &str| status[key].as_array().map(Vec::as_slice).unwrap_or_default();
             let has_drives = |node: &Value| all("volumes").iter().any(|volume| volume["node"] == node["id"]);
-            all("nodes").iter().filter(|node| node["state"] == "online" && has_drives(node)).count() >= count
+            // Until its own record arrives, a node is called by the first digits of its id.
+            let has_name =
+                |node: &Value| node["id"].as_str().and_then(|id| id.get(..8)) != node["name"].as_str();
+            let is_known = |node: &&Value| node["state"] == "online" && has_drives(node) && has_name(node);
+            all("nodes").iter().filter(is_known).count() >= count
         };
         self.until(node, &format!("{count} nodes are online"), online);
     }

@@ -24,12 +24,11 @@ use crate::overview::volumes::{VolumeDoc, VolumeState};
 use crate::overview::warnings;
 
 /// The causes of concern that another kind of event reports, here or on the computer that has them.
-const WITH_OWN_EVENT: [&str; 7] = [
+const WITH_OWN_EVENT: [&str; 6] = [
     concerns::SHOOTS,
     concerns::BACKLOG,
     concerns::BACKLOG_ELSEWHERE,
     concerns::UPLOADS,
-    concerns::DAMAGED_FOLDER,
     concerns::UNREADABLE,
     concerns::WORK_IN_BUCKET,
 ];

@@ -17,7 +17,6 @@ pub const SHOOTS: &str = "shoots";
 pub const BACKLOG: &str = "not-backed-up";
 pub const BACKLOG_ELSEWHERE: &str = "not-backed-up-elsewhere";
 pub const UPLOADS: &str = "uploads";
-pub const DAMAGED_FOLDER: &str = "damaged-folder";
 pub const UNREADABLE: &str = "unreadable";
 pub const WORK_IN_BUCKET: &str = "work-in-bucket";
 pub const WORK_ON_CARRIER: &str = "work-on-carried-drive";
@@ -92,7 +91,7 @@ fn document(concern: &Concern) -> ConcernDoc {
             (BACKLOG_ELSEWHERE, "another computer has files that are not backed up")
         }
         Cause::Uploads => (UPLOADS, "files from a phone or browser are not stored yet"),
-        Cause::DamagedFolder => (DAMAGED_FOLDER, "photos in one of your folders look damaged"),
+        Cause::DamagedFolder => (BACKLOG, "photos in one of your folders look damaged"),
         Cause::UnreadableSettings => {
             (UNREADABLE, "this computer cannot read some of its settings or history")
         }

@@ -78,7 +78,8 @@ pub fn assess(node: &Node, evidence: &Evidence) -> Assessment {
     concerns.extend(unstored(Cause::Backlog, *backlog));
     concerns.extend(backlogs_elsewhere(node));
     concerns.extend(unstored(Cause::Uploads, *uploads));
-    concerns.extend(has_damaged_folder.then_some(Cause::DamagedFolder.is(Severity::AtRisk)));
+    // The files that an alarm holds back are in the backlog, where the owner may leave them out.
+    concerns.extend(has_damaged_folder.then_some(Cause::DamagedFolder.is(Severity::Minor)));
     concerns.extend(health.concerns(node));
     concerns.extend(unread_drives.iter().map(|volume| Cause::UnreadDrive(*volume).is(Severity::CatchingUp)));
     concerns.extend(lacks_lists(node).then_some(Cause::ListsMissing.is(Severity::CatchingUp)));

@@ -103,7 +103,7 @@ fn every_unknown_on_this_computer_lowers_the_verdict_of_a_safe_library() {
         (|it| it.has_unreadable_settings = true, Cause::UnreadableSettings, Verdict::AtRisk),
         (|it| it.backlog = Unstored { files: 2, under_way: 1 }, Cause::Backlog, Verdict::AtRisk),
         (|it| it.uploads = Unstored { files: 1, under_way: 1 }, Cause::Uploads, Verdict::CatchingUp),
-        (|it| it.has_damaged_folder = true, Cause::DamagedFolder, Verdict::AtRisk),
+        (|it| it.has_orphaned_bucket = true, Cause::OrphanedBucket, Verdict::AtRisk),
         (|it| it.history.is_unwritable = true, Cause::HistoryUnwritable, Verdict::AtRisk),
         (|it| it.history.has_unwritten_changes = true, Cause::HistoryUnderWay, Verdict::CatchingUp),
         (|it| it.unread_drives = [volume(1)].into(), Cause::UnreadDrive(volume(1)), Verdict::CatchingUp),
