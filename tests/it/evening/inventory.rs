@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::{laptop, protect};
+use crate::support::photos::one;
 use crate::support::{Cluster, column, warns};
 use crate::trees::Plugged;
 use crate::words;
@@ -32,20 +33,34 @@ fn a_drive_with_originals_is_not_retired_until_their_folder_is_given_up() {
 }
 
 #[test]
-fn a_drive_with_the_backup_of_a_guest_is_not_retired() {
+fn a_drive_with_the_backup_of_a_guest_is_not_retired_and_its_loss_reaches_the_guest() {
     let guest = Cluster::easily_safe();
     let host = Cluster::easily_safe();
     let drive = host.place("Big");
-    let Some(_plugged) = Plugged::at(&drive, &host.place("image"), "ext4") else { return };
+    let Some(plugged) = Plugged::at(&drive, &host.place("image"), "ext4") else { return };
     let backup = drive.join("Safelight");
     host.ask("studio", &words!["volume", "add", format!("{},media=usb", backup.display())]).done();
     let room = format!("{},media=usb,capacity=50MB", drive.join("Anna").display());
     let code = guest.invite("studio");
     host.ask("studio", &words!["join", code, "--name", "ben", "--site", "ben", "--volume", room]).done();
     guest.until_online("studio", 2);
+    guest.ask("studio", &words!["rule", "set", "2-1-1"]).done();
+    one(&guest.place("card"), "1.CR3", 1, 100_000);
+    guest.ingest("studio", &guest.place("card"), "Adams");
+    guest.until_safe("studio", "Adams");
 
     host.ask("studio", &words!["volume", "retire", backup]).done();
     let status =
         host.until("studio", "it names the guest", |status| warns(status, "the backup that you keep for"));
     assert!(!has_retired_drive(&status), "{status:#}");
+
+    // A retired drive that is unplugged has left, and cannot be declared lost any more.
+    host.ask("studio", &words!["volume", "add", backup]).done();
+    drop(plugged);
+    host.until("studio", "the drive is gone", |status| {
+        column(&status["volumes"], "state").contains(&"unavailable".into())
+    });
+    let lost = host.ask("studio", &words!["volume", "lost", backup]);
+    assert!(lost.err.contains("was on that drive, too"), "{lost:#?}");
+    guest.until("studio", "it is at risk", |status| status["verdict"] == "at-risk");
 }

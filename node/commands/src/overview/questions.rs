@@ -86,9 +86,9 @@ fn replacement_question(
     let computer = (!node.is_near(&host)).then_some(host);
     let old = computer.map_or_else(|| node.drive_name(&silent), |host| node.name_of(&host));
     let meanwhile = if replacement.repairs {
-        "Its photos are being copied to your other drives."
+        format!("The photos on {old} are being copied to your other drives.")
     } else {
-        "Until you answer, it does not count as a backup."
+        format!("Until you answer, {old} does not count as a backup.")
     };
     let new = node.drive_name(&replacement.added);
     let text =
