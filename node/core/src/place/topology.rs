@@ -105,7 +105,17 @@ impl Topology {
         let mut volumes: Vec<_> = volumes.into_iter().collect();
         volumes.sort_by_key(|volume| volume.id);
         volumes.dedup_by_key(|volume| volume.id);
-        let (places, place_of) = group_sites(&volumes, true);
+        Self::group(volumes, true)
+    }
+
+    /// Returns a copy in which no site is joined to one that its computers visit. The rule comes to the same in both. But only this
+    /// one shows that a roll survives the loss of the smaller site, which matters while it does not survive the larger.
+    pub fn with_sites_apart(&self) -> Self {
+        Self::group(self.volumes.clone(), false)
+    }
+
+    fn group(volumes: Vec<VolumeView>, joins_visitors: bool) -> Self {
+        let (places, place_of) = group_sites(&volumes, joins_visitors);
         let (mut units, unit_of) = group_volumes(&volumes, &place_of);
         for (volume, unit) in volumes.iter().zip(&unit_of) {
             let unit = &mut units[*unit];

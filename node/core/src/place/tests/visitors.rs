@@ -61,3 +61,17 @@ proptest! {
         prop_assert!(planned.meets || !before.is_ok_and(|plan| plan.meets));
     }
 }
+
+#[test]
+fn a_roll_that_is_lost_with_the_larger_site_may_still_survive_the_smaller() {
+    let topology = Topology::new([
+        volume(1, "studio", Media::Hdd, 100 * GB),
+        visiting(volume(2, "home", Media::Ssd, 100 * GB), &["studio"]),
+    ]);
+    let roll = carried_out(1, &plan(&topology, "2-1-0"), GB);
+    let survives_home = |topology: &Topology| {
+        evaluate_roll(topology, &rule("2-1-1"), &roll).sites.contains(&(site("home"), true))
+    };
+    assert!(!survives_home(&topology), "the planner sees one place");
+    assert!(survives_home(&topology.with_sites_apart()));
+}

@@ -56,14 +56,16 @@ pub(super) fn is_enough(state: &State, roll: &RollId, promised: &BTreeSet<(Volum
             stands.extend(coding.holdings.iter().map(|held| (held.index, held.volume)));
         }
     }
-    let topology = state.staying();
+    let topology = state.staying().with_sites_apart();
     if state.rule_of(body).full && !shoot_is_no_worse(state, body, &topology, &rest) {
         return false;
     }
     // Literal copies are a matter of whole shoots.
     let rule = Rule { full: false, ..state.rule_of_surplus(body) };
-    let (before, after) =
-        (evaluate_roll(&state.topology(), &rule, &all), evaluate_roll(&topology, &rule, &rest));
+    let (before, after) = (
+        evaluate_roll(&state.topology().with_sites_apart(), &rule, &all),
+        evaluate_roll(&topology, &rule, &rest),
+    );
     // Where the rule cannot be met, only what is all that is wanted may stand for it, and no vault's promise of what it
     // does not prove.
     let mut wanted = (0u16..).zip(&layout.volumes).filter(|(_, volume)| **volume != NOWHERE);

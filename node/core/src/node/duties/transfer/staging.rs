@@ -66,7 +66,8 @@ fn is_doubtful(state: &State, volume: &VolumeId) -> bool {
 /// how much of it is there already. And what a vault wishes is no reason to give anything up.
 fn may_go(state: &State, volume: &VolumeId, shard: &Shard, complete: bool) -> bool {
     let Some((roll, author)) = state.manifest().roll(&shard.roll) else { return false };
-    let (topology, rule) = (state.topology(), state.rule_of(roll));
+    let topology = state.topology().with_sites_apart();
+    let rule = state.rule_of(roll);
     let (believed, known) = (state.roll_view(roll), view_with_own_shards(state, roll));
     let layout = state.manifest().layout(&shard.roll);
     let only = |all: &RollView, stays: &dyn Fn(bool, &place::Holding) -> bool| {
