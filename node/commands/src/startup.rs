@@ -37,7 +37,8 @@ impl RunningApp {
         name: Option<Endpoint>,
         web: impl FnOnce(&Arc<Engine>) -> Arc<W>,
     ) -> Result<(Self, Arc<W>), StartError> {
-        let loaded = Loaded::load(home).await?;
+        let mut loaded = Loaded::load(home).await?;
+        loaded.reports_erasable = true;
         let dir = home.dir().to_owned();
         let marker = Marker::new(&loaded.identity.library, loaded.identity.reading_key.as_ref());
         let notifier = Arc::new(blocking(move || Notifier::open(&dir, marker)).await);

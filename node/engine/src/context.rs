@@ -77,7 +77,7 @@ pub struct Engine {
     pub(crate) confirmed: Mutex<BTreeMap<NodeId, u64>>,
     /// Whether this computer has files that the library lacks. Known only while it is being retired.
     pub(crate) has_backlog: Mutex<Option<bool>>,
-    /// See [`NodeInfo::erasable`](safelight_proto::record::NodeInfo::erasable). `None` until it is worked out after a start.
+    /// See [`NodeInfo::erasable`](safelight_proto::record::NodeInfo::erasable). After a start it names no drive until they are checked again.
     pub(crate) erasable: Mutex<Option<BTreeSet<VolumeId>>>,
     /// `None` until the library has counted. So long the node record keeps what it said before the start.
     pub(crate) studio_report: Mutex<Option<StudioReport>>,

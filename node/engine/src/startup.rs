@@ -126,7 +126,7 @@ impl Running {
             confirmed: Default::default(),
             studio_report: None.into(),
             has_backlog: None.into(),
-            erasable: None.into(),
+            erasable: loaded.reports_erasable.then(Default::default).into(),
             headroom: Default::default(),
             alert_channels,
             tended: loaded.tended.take(),
@@ -198,6 +198,8 @@ pub struct Loaded {
     pub identity: safelight_store::Identity,
     /// As the environment says; see [`Engine::trust_declared`].
     pub trust_declared: bool,
+    /// The node is a computer that may have folders and guests, and will report which of its drives are free of them.
+    pub reports_erasable: bool,
     dir: PathBuf,
     pub(crate) store: Arc<Store>,
     pub(crate) tended: Option<Arc<Tended>>,
@@ -246,6 +248,7 @@ impl Loaded {
             store,
             tended: None,
             notice,
+            reports_erasable: false,
             catalogs,
             names,
             volumes,

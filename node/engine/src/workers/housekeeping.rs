@@ -48,7 +48,7 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
     let addresses = all.filter(|text| text.len() <= limit::ADDRESS_BYTES).take(limit::ADDRESSES).collect();
     let (ways, phrase_checked) = ((engine.alert_channels)(), phrase_quiz::checked_here(&engine.store));
     let may_have_backlog = may_have_backlog(engine).await?;
-    let erasable = erasable(engine).await?;
+    let erasable = engine.erasable.lock().clone();
     let StudioReport { backlog, predecessors } = studio_report(engine).await?;
     let gate = engine.tended.is_none().then_some(&engine.gate);
     let info = NodeInfo {
@@ -96,15 +96,6 @@ pub async fn publish_erasable(engine: &Arc<Engine>, volumes: BTreeSet<VolumeId>)
     let volumes: BTreeSet<_> = volumes.into_iter().take(limit::ERASABLE_VOLUMES).collect();
     let is_news = engine.erasable.lock().replace(volumes.clone()) != Some(volumes);
     if is_news { publish_node_record(engine).await } else { Ok(()) }
-}
-
-/// After a start, a node that has reported before names no drive until it has checked them again.
-async fn erasable(engine: &Engine) -> Result<Option<BTreeSet<VolumeId>>, Stopped> {
-    let has_reported = engine
-        .core
-        .ask(|node| node.manifest().node(&node.id()).is_some_and(|info| info.erasable.is_some()))
-        .await?;
-    Ok(engine.erasable.lock().clone().or_else(|| has_reported.then(BTreeSet::new)))
 }
 
 /// What this node tells of its backlog and its predecessors.
