@@ -24,6 +24,7 @@ fn laptop_leaves(cluster: &mut Cluster, shoots: &[&str]) {
     cluster.join_studio("laptop", &["ssd"]);
     cluster.start("laptop");
     cluster.until_online("laptop", 4);
+    NODES.iter().for_each(|node| cluster.until_online(node, 4));
     for shoot in shoots {
         cluster.until_safe("laptop", shoot);
         cluster.ask("laptop", &words!["files", *shoot]).done();

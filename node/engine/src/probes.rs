@@ -128,7 +128,7 @@ mod tests {
         let probes = Probes::default();
         let waited = async |takes, timeout| {
             let begun = Instant::now();
-            let check = Box::pin(tokio::time::sleep(Duration::from_secs(takes)));
+            let check = Box::pin(async move { tokio::time::sleep(Duration::from_secs(takes)).await });
             probes
                 .run(Target::Peer(NodeId([1; 32]), Depth::Presence), Duration::from_secs(timeout), check)
                 .await;

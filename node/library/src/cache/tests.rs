@@ -160,6 +160,8 @@ fn a_damaged_blob_is_a_miss_and_spares_the_others() {
     for (damage, part) in damages.into_iter().flat_map(|damage| [(damage, 0), (damage, 1)]) {
         with_cache(|cache, folder| {
             put(cache, "a", &sheet());
+            // An open store can still read a file that was deleted or replaced.
+            cache.store.close();
             // The data, then the outboard.
             damage(&files(&folder.join("data"))[part]);
             put(cache, "b", b"other");

@@ -156,7 +156,8 @@ impl Lab {
             .core
             .ask(move |node| {
                 let roll = node.manifest().roll(&id).map(|(roll, _)| roll.clone());
-                (roll, node.manifest().codings(&id).into_values().next().cloned())
+                // A repair may have recorded another coding whose shards are not durable yet.
+                (roll, node.manifest().laid_out(&id).map(|(_, coding)| coding.clone()))
             })
             .await
             .expect("runs");
@@ -176,8 +177,9 @@ impl Lab {
                 for at in (0..coding.shard_bytes).step_by(MIB) {
                     shard.extend(reader.read(at..coding.shard_bytes.min(at + MIB as u64)).expect("intact"));
                 }
+                break;
             }
-            assert_eq!(shard.len() as u64, coding.shard_bytes, "shard {index} is on one volume");
+            assert_eq!(shard.len() as u64, coding.shard_bytes, "shard {index} is on a volume");
             shards.push((index, shard));
         }
         let mut plain = Vec::new();
