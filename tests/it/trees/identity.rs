@@ -23,7 +23,7 @@ fn an_exfat_clone_is_not_taken_for_the_unplugged_drive_which_is_followed() {
     let cluster = Cluster::easily_safe();
     let [point, renamed, clone] = ["media/T7", "media/T7 1", "media/Clone"].map(|name| cluster.place(name));
     let Some(drive) = Plugged::at(&point, &cluster.place("image"), "exfat") else { return };
-    let _clone = Plugged::at(&clone, &cluster.place("clone"), "exfat");
+    let clone_drive = Plugged::at(&clone, &cluster.place("clone"), "exfat");
     for top in [&point, &clone] {
         write(top, "Adams/1.jpg", b"a photo");
         let date = SystemTime::UNIX_EPOCH + Duration::from_secs(1_700_000_000);
@@ -37,8 +37,13 @@ fn an_exfat_clone_is_not_taken_for_the_unplugged_drive_which_is_followed() {
     cluster.until("studio", "it is unplugged", |status| {
         listed()["last_seen"].is_string() && status["verdict"] == "safe"
     });
-    let _drive = Plugged::at(&renamed, &cluster.place("image"), "exfat");
+    let drive = Plugged::at(&renamed, &cluster.place("image"), "exfat");
     cluster.until("studio", "it is followed", |_| listed()["now_at"] == renamed.display().to_string());
+    drop((drive, clone_drive));
+    let _clone_drive = Plugged::at(&renamed, &cluster.place("clone"), "exfat");
+    cluster.until("studio", "the clone at the new name is reported", |status| {
+        status["verdict"] != "safe" && status.to_string().contains("is not there")
+    });
 }
 
 #[test]

@@ -21,7 +21,8 @@ pub enum WorkingError {
     )]
     FolderGone { path: String },
     #[error(
-        "the folder {path} is not there. Mount its drive or share. If you have moved it, watch it where it is now. \
+        "the folder {path} is not there. Mount its drive or share. If you have moved it, watch it where it is now, and \
+         stop watching the old path. \
          If it is lost, make an empty folder there and watch that with the same options: then its files can be put back"
     )]
     WatchedFolderGone { path: String },

@@ -201,9 +201,14 @@ pub fn absence(path: &Path, place: &Place) -> Absence {
         return Absence::ShareUnavailable;
     }
     let point = place.drive.as_path();
+    // People know a followed folder by its new path, so a copy at that path on another drive would look protected to them.
+    // Windows reuses drive letters for any drive, so a match there (a mount point without a parent) means nothing.
+    let has_lookalike = point.parent().is_some() && place.top.as_path().is_dir();
     let is_replaced = is_mount(point)
         && !has_card_at_its_letter(place)
-        && (place.top.as_path() == real(path) || compare_drive(place, point) != Sameness::Different);
+        && (place.top.as_path() == real(path)
+            || has_lookalike
+            || compare_drive(place, point) != Sameness::Different);
     if is_replaced || drives(place).iter().any(|drive| recognize_drive(place, drive) == Sameness::Same) {
         return Absence::Gone;
     }
