@@ -148,7 +148,7 @@ mod tests {
         // Returns the second at which the caller has its result.
         let answered = async |asks_at, takes| {
             tokio::time::sleep_until(start + Duration::from_secs(asks_at)).await;
-            let check = Box::pin(tokio::time::sleep(Duration::from_secs(takes)));
+            let check = Box::pin(async move { tokio::time::sleep(Duration::from_secs(takes)).await });
             let target = Target::Peer(NodeId([1; 32]), Depth::Files);
             assert!(probes.run_anew(target, Duration::from_secs(100), check).await);
             start.elapsed().as_secs()

@@ -1,7 +1,10 @@
 //! What a moment keeps, and what it leaves out.
 
+use std::path::Path;
+
 use super::studio;
 use crate::support::folders::{not_backed_up, text, until_files};
+use crate::support::moments::{state, until_moment};
 use crate::support::photos::write;
 use crate::support::{fs, tree, warns};
 use crate::words;
@@ -97,14 +100,11 @@ fn an_open_capture_one_catalog_is_backed_up_without_its_lock_and_is_not_written_
     ["writelock", "Adjustments/1.comask"]
         .iter()
         .for_each(|name| write(&work.join("M.cocatalog"), name, b"x"));
-    let listed = || {
-        let reply = cluster.ask("studio", &words!["files", "--folder", work]);
-        serde_json::from_str::<serde_json::Value>(&reply.out).unwrap_or_default()["files"].to_string()
-    };
-    cluster.until("studio", "the mask is in", |_| listed().contains("1.comask"));
-    assert!(!listed().contains("writelock"));
+    let mut without_lock = state(&work);
+    without_lock.remove(Path::new("M.cocatalog/writelock")).expect("it is on disk");
+    let before = until_moment(&cluster, "studio", &work, &without_lock);
     let mask = "M.cocatalog/Adjustments/1.comask";
     fs::remove_file(work.join(mask)).expect("deleted");
-    let said = cluster.ask("studio", &words!["working", "restore", "--only", mask]);
+    let said = cluster.ask("studio", &words!["working", "restore", "--as-of", before, "--only", mask]);
     assert!(!work.join(mask).exists() && format!("{said:?}").contains("is open"), "{said:#?}");
 }
