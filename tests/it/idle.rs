@@ -25,8 +25,9 @@ fn modified(folders: [PathBuf; 2]) -> BTreeMap<PathBuf, SystemTime> {
 /// A safe shoot, once several periods have passed in which no drive was checked, nothing was searched and the vault wrote nothing.
 fn at_rest() -> Cluster {
     let mut cluster = Cluster::new();
-    cluster.found("studio", &["hdd"]);
-    cluster.join("friend", &["nas"]);
+    // Without a limit, a volume reports the free space of the whole disk, which other tests keep changing.
+    cluster.found("studio", &["hdd,capacity=100MB"]);
+    cluster.join("friend", &["nas,capacity=100MB"]);
     cluster.until_online("studio", 2);
     cluster.ask("studio", &words!["rule", "set", "2-1-1"]).done();
     handful(&cluster.place("card"), 42);
