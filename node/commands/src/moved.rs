@@ -33,9 +33,9 @@ pub struct Moved {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum NotMoved {
-    /// It is used at both places.
+    /// The computer is used at both places.
     Travels,
-    /// It is being filled there, and moves later.
+    /// The computer is receiving its first backup there, and moves later.
     NotYet,
     /// The network is a VPN.
     Vpn,

@@ -67,8 +67,8 @@ fn base(stock: &Stock) -> Vec<Option<VolumeId>> {
 /// What makes one layout better than another that takes as many shards: the estimated loss, then the room left.
 type Rank = (u64, Reverse<u64>);
 
-/// What drives have in common that are alike to a search: places, medium, shards of this roll, and whether more are
-/// wanted there already.
+/// The search treats drives as interchangeable if these are equal: places, medium, shards of this roll, and whether
+/// more are already wanted there.
 type DriveClass<'a> = (&'a str, &'a BTreeSet<Site>, Media, usize, bool);
 
 #[derive(Clone)]

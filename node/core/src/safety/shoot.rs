@@ -13,7 +13,7 @@ pub struct ShootAssessment {
     concern: Option<Concern>,
     /// The number of its originals on this computer, if they count as one of its copies.
     pub originals: Option<u64>,
-    /// It would be safe even if no silent computer or drive came back.
+    /// The shoot would be safe even if no silent computer or drive came back.
     pub safe_without_silent: bool,
     /// No other computer answers, and the shoot was safe when one last did.
     pub was_safe: bool,

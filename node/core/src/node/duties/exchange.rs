@@ -72,7 +72,7 @@ struct Peer {
     compared: Option<u64>,
     /// Sessions that have ended since it connected, well or not.
     tries: u8,
-    /// It is declared lost, and has been asked since.
+    /// The peer was declared lost, and has been probed since.
     probed: bool,
     asked: Option<(Question, Phase)>,
 }

@@ -21,7 +21,7 @@ pub enum Finding {
     Gone,
     /// It was not read to its end: the volume was closed, or somebody said stop.
     Stopped,
-    /// It could not be read, for a reason other than the medium. It stays in place, and does not count until it is read again.
+    /// The read failed, but not because of the medium. The shard stays in place, and does not count until a read succeeds.
     Unread(Notice),
 }
 
