@@ -8,6 +8,11 @@ use crate::span::{Endian, Span};
 const DIRECTORIES_MAX: usize = 256;
 const SUBDIRECTORIES_MAX: u64 = 8;
 const AVCHD_PACKET_BYTES: usize = 192;
+const RW2_SENSOR_WIDTH: u16 = 0x02;
+const RW2_SENSOR_HEIGHT: u16 = 0x03;
+const RW2_BITS_PER_SAMPLE: u16 = 0x0a;
+const RW2_RAW_FORMAT: u16 = 0x2d;
+const RW2_PACKET_BYTES: u64 = 16;
 const PHOTOSHOP_HEADER_BYTES: u64 = 26;
 /// Its table of rows is read in pieces of this length.
 const TABLE_PIECE_BYTES: u64 = 16 << 10;
@@ -31,11 +36,25 @@ pub fn check_for(first_bytes: &[u8]) -> Option<Check> {
     })
 }
 
-/// An RW2 gives no reliable length for its sensor data, so only a cut before that is found.
 fn whole_panasonic(file: Span) -> Option<()> {
     let image = Directory::first(file).filter(Directory::has_all_values)?;
     image.next_offset()?;
-    file.part(image.number(tiff::PANASONIC_RAW_OFFSET).unwrap_or(0), 1).map(drop)
+    let start = image.number(tiff::PANASONIC_RAW_OFFSET).unwrap_or(0);
+    file.part(start, panasonic_sensor_bytes(&image).unwrap_or(1)).map(drop)
+}
+
+/// The strip length in an RW2 is not reliable, but raw formats 4 to 7 pack a fixed number of pixels into each packet. The other
+/// formats give no length.
+fn panasonic_sensor_bytes(image: &Directory) -> Option<u64> {
+    let pixels_per_packet = match (image.number(RW2_RAW_FORMAT)?, image.number(RW2_BITS_PER_SAMPLE)?) {
+        (4, _) | (6, 12) => 14,
+        (6, 14) => 11,
+        (5 | 7, 12) => 10,
+        (5 | 7, 14) => 9,
+        _ => return None,
+    };
+    let pixels = image.number(RW2_SENSOR_WIDTH)?.checked_mul(image.number(RW2_SENSOR_HEIGHT)?)?;
+    (pixels / pixels_per_packet).checked_mul(RW2_PACKET_BYTES)
 }
 
 fn whole_tiff(file: Span) -> Option<()> {
@@ -123,7 +142,11 @@ mod tests {
         let psd = photoshop(1, b"\0\0\0\x06layers\0\0pixels");
         let psb = photoshop(2, b"\0\0\0\0\0\0\0\x06layers\0\x01\0\0\0\x02\0\0\0\x04pixels");
         let film = b"\0\0\0\x08ftyp\0\0\0\x0emdatframes\0\0\0\x0dmoovindex";
-        for file in [&tiff[..], &psd, &psb, film, b"RIFF\x09\0\0\0WAVEsound"] {
+        // Raw format 4, with two rows of 14 pixels.
+        let tags = [(0x02_u16, 14), (0x03, 2), (0x0a, 12), (0x2d, 4), (0x118, 74)]
+            .map(|(tag, value)| [&tag.to_le_bytes()[..], &[4, 0, 1, 0, 0, 0, value, 0, 0, 0]].concat());
+        let rw2 = [&b"IIU\0\x08\0\0\0\x05\0"[..], &tags.concat(), &[0; 4], &[7; 32]].concat();
+        for file in [&tiff[..], &rw2, &psd, &psb, film, b"RIFF\x09\0\0\0WAVEsound"] {
             assert!(!examine(&[file, b"and a trailer"].concat(), Want::Facts).is_cut_short);
             for bytes in 8..=file.len() {
                 let part = &file[..bytes];
