@@ -183,11 +183,13 @@ pub struct Share {
 pub struct Shared {
     pub(crate) lock: Mutex<()>,
     pub(crate) adding: Mutex<()>,
-    /// It was found at the last try.
+    /// The folder was found at the last try.
     pub(crate) is_here: AtomicBool,
-    /// It was not, although its drive, or another in that drive's place, was mounted.
+    /// The folder was not found, although its drive, or another in that drive's place, was mounted.
     pub(crate) is_gone: AtomicBool,
-    /// It has come back, or may be another, since the last whole scan began.
+    /// When the folder was last found, its file system had no times of change.
+    pub(crate) hides_edits: AtomicBool,
+    /// The folder has come back, or may be another, since the last whole scan began.
     pub(crate) needs_whole_scan: AtomicBool,
     /// Files that were pending when another drive took its path. The watcher turns them into a gap.
     pub(crate) left_on_other_drive: AtomicU64,

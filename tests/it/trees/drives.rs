@@ -193,17 +193,45 @@ fn an_edit_that_exfat_hides_is_stored_once_freeing_has_found_it() {
     let cluster = Cluster::easily_safe();
     let point = cluster.place("media/T7");
     let Some(_drive) = Plugged::at(&point, &cluster.place("image"), "exfat") else { return };
-    let save = |text: &[u8]| {
-        write(&point, "Adams/1.xmp", text);
-        let date = std::time::UNIX_EPOCH + std::time::Duration::from_secs(1_700_000_000);
-        fs::File::open(point.join("Adams/1.xmp")).and_then(|file| file.set_modified(date)).expect("dated");
-    };
-    save(b"3 stars");
+    save_keeping_date(&point, b"3 stars");
     cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
     cluster.ask("studio", &words!["working", "restore", "--folder", point]).done();
-    save(b"5 stars");
+    save_keeping_date(&point, b"5 stars");
     cluster.ask("studio", &words!["working", "free", "Adams", "--folder", point]).json();
     until_files(&cluster, "Adams", 2);
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn an_edit_that_exfat_hides_is_found_by_the_regular_check_under_any_rule() {
+    let mut cluster = Cluster::easily_safe();
+    let point = cluster.place("media/T7");
+    let Some(_drive) = Plugged::at(&point, &cluster.place("image"), "exfat") else { return };
+    save_keeping_date(&point, b"3 stars");
+    cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
+    until_files(&cluster, "Adams", 1);
+    cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
+    // A scan in the middle of the save would see another date.
+    cluster.stop("studio");
+    save_keeping_date(&point, b"5 stars");
+    cluster.start("studio");
+    cluster.ask("studio", &words!["config", "scrub.period", "2s"]).done();
+    cluster.until("studio", "she is asked", |status| {
+        status["verdict"] == "at-risk" && status["not_backed_up"].to_string().contains("1.xmp")
+    });
+    cluster.ask("studio", &words!["watch", "accept", point]).done();
+    until_files(&cluster, "Adams", 2);
+}
+
+#[cfg(target_os = "linux")]
+fn save_keeping_date(drive: &std::path::Path, text: &[u8]) {
+    write(drive, "Adams/1.xmp", text);
+    let date = std::time::UNIX_EPOCH + std::time::Duration::from_secs(1_700_000_000);
+    // exfat-fuse ignores a call that sets only one of the two times.
+    let times = std::fs::FileTimes::new().set_accessed(date).set_modified(date);
+    let file = fs::File::open(drive.join("Adams/1.xmp")).expect("opened");
+    file.set_times(times).expect("dated");
+    assert_eq!(file.metadata().and_then(|meta| meta.modified()).expect("a date"), date);
 }
 
 #[cfg(target_os = "linux")]

@@ -18,7 +18,7 @@ use safelight_folders::tree::{Edits, Tree, is_frame, looks_damaged, parent};
 use safelight_folders::view::{confined, latest};
 use safelight_folders::wanted::{inherit, on_another_drive};
 use safelight_folders::whereabouts::{DriveId, Identity, Sameness};
-use safelight_platform::device::has_windows_names;
+use safelight_platform::device::{has_windows_names, keeps_change_times};
 use safelight_platform::fs::access::is_closed_for_privacy;
 use safelight_platform::path::real;
 use safelight_proto::id::HistoryId;
@@ -268,6 +268,12 @@ impl Folder {
             Bequest::keep(self.store(), heir, None)?;
         }
         self.shared.is_here.store(true, Ordering::Relaxed);
+        if has_returned {
+            let hides_edits = !keeps_change_times(&mounted.drive.top).unwrap_or(false);
+            if self.shared.hides_edits.swap(hides_edits, Ordering::Relaxed) != hides_edits {
+                self.library.watches.recorded.raise();
+            }
+        }
         self.shared.is_gone.store(false, Ordering::Relaxed);
         Ok(mounted)
     }

@@ -1,4 +1,6 @@
 //! Reads the originals once in each `scrub.period`, and compares them with their records. A check goes on where it was interrupted.
+//!
+//! Folders on FAT and exFAT are read under any rule: there, nothing else finds an edit that keeps a file's length and date.
 
 use std::io;
 use std::ops::ControlFlow;
@@ -33,12 +35,16 @@ impl Worker for Checker {
     const JOB: Job = Job { name: "originals", activity: "checking your originals" };
 
     fn signals(&self) -> Vec<&Signal> {
-        vec![self.0.engine.core.changed()]
+        vec![self.0.engine.core.changed(), &self.0.watches.recorded]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
-        let Some(period_ms) = period_ms(&self.0).await? else { return Ok(Next::OnChange) };
-        for folder in present(&self.0) {
+        let folders = folders_to_check(&self.0).await?;
+        if folders.is_empty() {
+            return Ok(Next::OnChange);
+        }
+        let period_ms = self.0.engine.core.ask(|node| node.settings().scrub_period).await?;
+        for folder in folders.into_iter().filter(Folder::is_here) {
             if folder.with(move |folder| is_due(folder, period_ms)).await? {
                 check(&folder, None).await?;
             }
@@ -51,13 +57,10 @@ impl Worker for Checker {
     }
 }
 
-/// Checks all originals that are there now, if they count. Returns whether all were sound.
+/// Checks the originals that are there now. Returns whether all were sound.
 pub async fn check_now(library: &Arc<Library>, reporter: &Reporter) -> Result<bool, Failure> {
-    if period_ms(library).await?.is_none() {
-        return Ok(true);
-    }
     let mut is_sound = true;
-    for folder in Folder::all(library) {
+    for folder in folders_to_check(library).await? {
         let name = plain(&folder.now_at().display().to_string());
         match check(&folder, Some(reporter)).await? {
             None => {
@@ -81,12 +84,12 @@ pub async fn check_now(library: &Arc<Library>, reporter: &Reporter) -> Result<bo
     Ok(is_sound)
 }
 
-async fn period_ms(library: &Library) -> Result<Option<u64>, Failure> {
-    Ok(library
-        .engine
-        .core
-        .ask(|node| node.manifest().rule(None).originals.then(|| node.settings().scrub_period))
-        .await?)
+/// Includes those whose drives are away.
+async fn folders_to_check(library: &Arc<Library>) -> Result<Vec<Folder>, Failure> {
+    let counts_originals = library.engine.core.ask(|node| node.manifest().rule(None).originals).await?;
+    let mut folders = Folder::all(library);
+    folders.retain(|folder| counts_originals || folder.shared.hides_edits.load(Ordering::Relaxed));
+    Ok(folders)
 }
 
 pub(super) fn present(library: &Arc<Library>) -> Vec<Folder> {
@@ -196,6 +199,11 @@ fn examine(folder: &Folder, drive: &Drive, path: Path, file: &FileItem) -> Resul
         }
         _ => Finding::Sound,
     })
+}
+
+/// Whether the file at `at` was left alone since it was read as `file`, and yet its drive does not have these bytes. Blocks.
+pub fn differs_on_drive(at: &std::path::Path, file: &FileItem) -> bool {
+    !hash_from_drive(at).is_ok_and(|hash| hash == file.hash) && stat(at).is_ok_and(|now| now.matches(file))
 }
 
 /// Reads past the page cache, and downloads nothing that a cloud has evicted.

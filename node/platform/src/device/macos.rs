@@ -77,6 +77,10 @@ pub fn keeps_birth_times(_path: &Path) -> bool {
     true
 }
 
+pub fn keeps_change_times(path: &Path) -> io::Result<bool> {
+    Ok(!["msdos", "exfat"].contains(&kind(&statfs(path)?).as_str()))
+}
+
 /// Here only a mount changes the device number.
 pub fn is_mount_point(_folder: &Path) -> bool {
     true

@@ -146,6 +146,11 @@ pub fn keeps_birth_times(path: &Path) -> bool {
     sys::keeps_birth_times(path)
 }
 
+/// Whether every write to a file at `path` is known to show in its time of change. FAT and exFAT have no such time.
+pub fn keeps_change_times(path: &Path) -> io::Result<bool> {
+    sys::keeps_change_times(path)
+}
+
 /// Whether an open file has rights of its own. On a memory card it has none: the system makes them up, the same for all.
 pub fn keeps_rights(file: &File) -> io::Result<bool> {
     sys::keeps_rights(file)

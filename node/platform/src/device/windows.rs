@@ -21,7 +21,7 @@ use windows_sys::Win32::System::Ioctl::{
     IOCTL_STORAGE_EJECT_MEDIA, IOCTL_STORAGE_MEDIA_REMOVAL, IOCTL_STORAGE_QUERY_PROPERTY,
     STORAGE_DEVICE_DESCRIPTOR, StorageDeviceProperty, StorageDeviceSeekPenaltyProperty, VOLUME_DISK_EXTENTS,
 };
-use windows_sys::Win32::System::SystemServices::FILE_READ_ONLY_VOLUME;
+use windows_sys::Win32::System::SystemServices::{FILE_PERSISTENT_ACLS, FILE_READ_ONLY_VOLUME};
 use windows_sys::Win32::System::WindowsProgramming::{
     DRIVE_FIXED, DRIVE_RAMDISK, DRIVE_REMOTE, DRIVE_REMOVABLE,
 };
@@ -180,6 +180,11 @@ pub fn file_system_id(path: &Path) -> Option<String> {
 
 pub fn keeps_birth_times(_path: &Path) -> bool {
     true
+}
+
+/// NTFS and ReFS have access control lists. FAT and exFAT have none.
+pub fn keeps_change_times(path: &Path) -> io::Result<bool> {
+    Ok(Volume::of(path)?.flags & FILE_PERSISTENT_ACLS != 0)
 }
 
 pub fn is_mount_point(folder: &Path) -> bool {

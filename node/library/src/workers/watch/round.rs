@@ -11,7 +11,7 @@ use safelight_core::files::{Rank, is_photo, split};
 use safelight_folders::disk::Stat;
 use safelight_folders::scan::Scan;
 use safelight_folders::settling::{Reading, Settling};
-use safelight_folders::snapshot::{Context, Snapshot, snapshot};
+use safelight_folders::snapshot::{Context, Snapshot, rotten, snapshot};
 use safelight_folders::tree::{Path, files, is_frame, on_disk, parent, sound};
 use safelight_platform::fs::durable::sync_many;
 use safelight_platform::fs::file::open_without_waiting;
@@ -29,6 +29,7 @@ use crate::folders::import::item_at;
 use crate::ingest::damage::{Damage, Structure};
 use crate::ingest::flaws::FlawFinder;
 use crate::lookup::custody::{Custody, custody, is_recoverable};
+use crate::originals::check::differs_on_drive;
 use crate::sqlite;
 use crate::walk::why_unreadable;
 use crate::watches::{WatchState, WatchedFolder};
@@ -82,7 +83,7 @@ impl Round<'_> {
                 .entry(path.clone())
                 .and_modify(|pending| _ = pending.reading.take_if(|read| !read.is_stored));
         }
-        self.sync_originals(&next).await?;
+        self.sync_originals(&mut next).await?;
         let scan = Arc::clone(&self.scan);
         let recorded = self
             .folder
@@ -114,27 +115,33 @@ impl Round<'_> {
     }
 
     /// Originals count as a copy once they are recorded, but the program that wrote them may have left them in the page cache.
-    async fn sync_originals(&self, next: &Snapshot) -> Result<(), Failure> {
-        let there = next.edits.iter().filter(|(_, item)| {
-            item.as_ref().and_then(Item::file).is_some_and(|file| file.presence == Presence::There)
-        });
+    /// Files that do not reach their drive are recorded as damaged.
+    async fn sync_originals(&self, next: &mut Snapshot) -> Result<(), Failure> {
+        let recorded = next.edits.iter().filter_map(|(path, item)| Some((path, item.as_ref()?.file()?)));
         // Gathered saves are read from copies, and must be recorded even while their drive is away.
-        let in_place = there.filter(|(path, _)| !self.copies.contains_key(*path));
-        let paths = Vec::from_iter(in_place.map(|(path, _)| self.drive.at(path)));
+        let in_place = recorded
+            .filter(|(path, file)| file.presence == Presence::There && !self.copies.contains_key(*path));
+        let mut files = Vec::from_iter(in_place.map(|(path, file)| (path.clone(), file.clone())));
         let core = &self.folder.library.engine.core;
-        if paths.is_empty() || !core.ask(|node| node.manifest().rule(None).originals).await? {
+        if files.is_empty() || !core.ask(|node| node.manifest().rule(None).originals).await? {
             return Ok(());
         }
-        let top = self.drive.top.clone();
-        self.folder
-            .with(move |folder| {
-                // A read-only or open file can refuse a flush, and still needs its history.
-                if let Err(error) = sync_many(&top, paths) {
-                    tracing::warn!(%error, "new originals were not flushed to their drive");
+        let drive = self.drive.clone();
+        let unwritten = self.folder.with(move |folder| {
+            match sync_many(&drive.top, files.iter().map(|(path, _)| drive.at(path))) {
+                Ok(()) => files.clear(),
+                // The error names no file, and on Windows a read-only or open one causes it, too.
+                Err(error) => {
+                    tracing::warn!(%error, "new originals were not flushed, and are read back from their drive");
+                    files.retain(|(path, file)| differs_on_drive(&drive.at(path), file));
                 }
-                folder.as_last_found().map(drop)
-            })
-            .await
+            }
+            folder.as_last_found().map(|_| files)
+        });
+        for (path, file) in unwritten.await? {
+            next.edits.insert(path, Some(Item::File(rotten(&file, wall_millis()))));
+        }
+        Ok(())
     }
 
     async fn read(&mut self, due: &[Path], snapshots: &Arc<Snapshots>) -> Result<(), Failure> {

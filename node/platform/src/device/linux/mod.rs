@@ -33,7 +33,8 @@ const OVERLAY: u64 = 0x794c_7630;
 /// What Docker and Podman leave in the root folder of a container.
 const CONTAINER: [&str; 2] = [".dockerenv", "run/.containerenv"];
 /// File systems with Windows' rules for names: FAT, exFAT, NTFS (two drivers), and the SMB family.
-const WINDOWS: [u64; 7] = [0x4d44, EXFAT, 0x5346_544e, 0x7366_746e, 0x517b, 0xff53_4d42, 0xfe53_4d42];
+const WINDOWS: [u64; 7] = [FAT, EXFAT, 0x5346_544e, 0x7366_746e, 0x517b, 0xff53_4d42, 0xfe53_4d42];
+const FAT: u64 = 0x4d44;
 const EXFAT: u64 = 0x2011_bab0;
 /// Those of CDs and DVDs: ISO 9660 and UDF.
 const DISCS: [u64; 2] = [0x9660, 0x1501_3346];
@@ -82,6 +83,13 @@ pub fn file_system_id(path: &Path) -> Option<String> {
 /// The kernel's exFAT driver dates the top folder by the mount, and in some versions any folder by the last rename into it.
 pub fn keeps_birth_times(path: &Path) -> bool {
     statfs(path).is_ok_and(|stat| kind(&stat) != EXFAT)
+}
+
+/// FUSE on a disk may be exFAT.
+pub fn keeps_change_times(path: &Path) -> io::Result<bool> {
+    let kind = kind(&statfs(path)?);
+    let is_on_disk = major(path.metadata()?.dev()) != 0;
+    Ok(!([FAT, EXFAT].contains(&kind) || kind == FUSE && is_on_disk))
 }
 
 /// A btrfs subvolume has a device number of its own without being in the table.

@@ -71,7 +71,7 @@ async fn folders(page: Page) -> Shown {
         @for one in alarms { (alarm(&page, one)) }
         @for one in protected(page.app()).iter().filter(|one| one.holds_damage && alarms.is_empty()) {
             section.card.stack.risk {
-                p { "Files in " (one.now_at.display()) " have changed although nobody saved them. Your backup has the good ones." }
+                p { "Files in " (one.now_at.display()) " are blank, or have changed although their dates have not. Your backup has the earlier versions." }
                 div.row {
                     (page.button("Repair them", REFILL, &[("watched", &one.now_at.display().to_string())]))
                     (page.button("I changed them myself", ACCEPT, &[("folder", &one.path.display().to_string())]))
