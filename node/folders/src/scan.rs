@@ -49,8 +49,8 @@ pub struct Count {
     pub left_out: BTreeMap<&'static str, u64>,
     pub links: Vec<Path>,
     pub exists: bool,
-    /// Another drive or a share is mounted right in it.
-    pub has_mounts: bool,
+    /// The folders right in it at which another drive or a share is mounted.
+    pub mounts: Vec<Path>,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -238,7 +238,9 @@ impl Part<'_> {
         let absent =
             self.recorded.keys().filter(|path| !self.found.contains_key(*path)).map(|path| (path, None));
         for (path, found) in self.found.iter().map(|(path, found)| (path, Some(found))).chain(absent) {
-            count.has_mounts |= matches!(found, Some(Found::Folder(inner)) if inner.is_mount);
+            if matches!(found, Some(Found::Folder(inner)) if inner.is_mount) {
+                count.mounts.push(path.clone());
+            }
             let record = self.recorded.get(path);
             let content = record.and_then(Item::file).and_then(on_disk).map(|file| &file.hash);
             if differs(record, found)

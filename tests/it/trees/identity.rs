@@ -96,14 +96,24 @@ fn an_open_catalog_is_remembered_through_a_restart_and_an_export_beneath_its_dri
 
 #[test]
 fn a_drive_inside_a_folder_that_leaves_with_pending_work_is_asked_for() {
-    let cluster = Cluster::easily_safe();
-    let [top, point] = ["Photos", "Photos/Films"].map(|name| cluster.place(name));
-    let Some(drive) = Plugged::at(&point, &cluster.place("image"), "ext4") else { return };
-    ["Main.lrcat.lock", "Main.lrcat", "a.jpg"].iter().for_each(|name| write(&point, name, name.as_bytes()));
-    cluster.ask("studio", &words!["watch", "add", top]).done();
-    until_safe(&cluster);
-    drop(drive);
-    cluster.until("studio", "she is told", |status| {
-        warns(status, "nothing is mounted") && lacks(status, "unplugged before")
-    });
+    for leaves_while_off in [false, true] {
+        let mut cluster = Cluster::easily_safe();
+        let [top, point] = ["Photos", "Photos/Films"].map(|name| cluster.place(name));
+        let Some(drive) = Plugged::at(&point, &cluster.place("image"), "ext4") else { return };
+        ["Main.lrcat.lock", "Main.lrcat", "a.jpg"]
+            .iter()
+            .for_each(|name| write(&point, name, name.as_bytes()));
+        cluster.ask("studio", &words!["watch", "add", top]).done();
+        until_safe(&cluster);
+        if leaves_while_off {
+            cluster.kill("studio");
+        }
+        drop(drive);
+        if leaves_while_off {
+            cluster.start("studio");
+        }
+        cluster.until("studio", "she is told", |status| {
+            warns(status, "nothing is mounted") && lacks(status, "unplugged before")
+        });
+    }
 }

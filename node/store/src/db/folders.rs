@@ -60,6 +60,9 @@ pub struct FolderState {
     /// About how many files were seen and wait to be stored. At least one until the folder was scanned after it came back.
     #[serde(default)]
     pub pending_files: u64,
+    /// The mount points inside the folder below which some of those files lie.
+    #[serde(default)]
+    pub pending_mounts: Vec<Vec<u8>>,
 }
 
 /// Where a folder was last seen.
@@ -244,6 +247,7 @@ impl Store {
             follows: None,
             pin_ms: None,
             pending_files: 0,
+            pending_mounts: Vec::new(),
         };
         self.db.write(|write| {
             write.delete_table(Released::new(&released_table(watched)))?;

@@ -71,7 +71,7 @@ impl Watcher {
         let path = quoted(&self.folder.path);
         notice!(
             "original-damaged",
-            "it is blank, or has changed although nobody saved it, so its drive may be failing. Your backup has the good file: `{}`. If you did change it: `{}`",
+            "it is blank, or has changed although its date has not. Its drive may be failing. Your backup has the earlier file: `{}`. If you or one of your programs changed it: `{}`",
             Step::RefillFolder { path: path.clone() },
             Step::AcceptInFolder { path }
         )
@@ -190,11 +190,16 @@ impl Watcher {
 
     /// Persists whether files wait. They are no gap yet, but become one if their drive leaves, also while Safelight is off.
     async fn keep_pending(&self, files: u64) {
+        let all_mounts = self.counts.values().flat_map(|count| &count.mounts);
+        let mounts =
+            Vec::from_iter(all_mounts.filter(|point| files > 0 && self.pending_below(point) > 0).cloned());
         let written = self.folder.with(move |folder| {
-            if (folder.state()?.pending_files > 0) != (files > 0) {
+            let before = folder.state()?;
+            if (before.pending_files > 0) != (files > 0) || before.pending_mounts != mounts {
                 folder.store().change_folder(folder.id, &Edits::new(), |state| {
                     let is_unscanned = folder.shared.needs_whole_scan.load(Ordering::Relaxed);
                     state.pending_files = files.max(is_unscanned.into());
+                    state.pending_mounts.clone_from(&mounts);
                 })?;
             }
             Ok(())
@@ -204,26 +209,30 @@ impl Watcher {
         }
     }
 
+    fn pending_below(&self, folder: &[u8]) -> usize {
+        self.settling.0.keys().filter(|path| ancestors(path).any(|above| above == folder)).count()
+    }
+
     /// Asks for each drive that was mounted inside the folder and left with pending files. Call it before `settling` forgets them.
-    pub async fn report_inner_drives(&self, drive: &Drive, scan: &Scan) {
+    pub async fn report_inner_drives(&self, drive: &Drive, scan: &Scan) -> Result<(), Failure> {
         let backlog = &self.folder.library.backlog;
         for point in unmounted(scan) {
             let mut gaps = backlog.gaps(&self.folder.inlet());
             let top = drive.at(point);
-            let pending =
-                self.settling.0.keys().filter(|path| ancestors(path).any(|above| above == &point[..]));
-            // After a restart only the gaps are left.
+            // After a restart only the store and the gaps know.
+            let was_pending = self.folder.with(Folder::state).await?.pending_mounts.contains(point);
             let counted = gaps.iter().filter(|(path, gap)| {
                 !gap.is_left_out
                     && gap.reason.code() != ONLY_HERE
                     && std::path::Path::new(path).starts_with(&top)
             });
-            let files = pending.count().max(counted.count()) as u64;
+            let files = self.pending_below(point).max(counted.count()).max(was_pending.into()) as u64;
             if files > 0 {
                 ask_for_drive(&mut gaps, &top.display().to_string(), LEFT_EARLY, files, self.shoot());
                 backlog.report(vec![(self.folder.inlet(), gaps)]).await;
             }
         }
+        Ok(())
     }
 
     /// The folder is back, or another drive has its path. Nothing is known of it until the scan ends.

@@ -202,7 +202,7 @@ impl Watcher {
         }
         self.counts.extend(std::mem::take(&mut scan.counts));
         self.within = Some(scan.open.clone());
-        self.report_inner_drives(&drive, &scan).await;
+        self.report_inner_drives(&drive, &scan).await?;
         self.settling.observe(&scan, self.now_ms(), timing().file_settled.as_millis() as u64);
         let (mut due, scan) = (self.settling.due(&scan), Arc::new(scan));
         due.retain(|path| scan.stat(path).is_some_and(|stat| !is_paused(stat, scan.record(path))));
@@ -298,7 +298,7 @@ impl Watcher {
                 scan = mounted.scan(&None, false)?;
             }
             let folders = scan.counts.iter().filter(|(_, count)| count.exists).map(|(path, _)| as_path(path));
-            let is_local = !mounted.is_share() && scan.counts.values().all(|count| !count.has_mounts);
+            let is_local = !mounted.is_share() && scan.counts.values().all(|count| count.mounts.is_empty());
             let hears_all = within.is_none().then(|| hints.listen(&mounted.drive.top, folders) && is_local);
             Ok((mounted.drive, scan, hears_all))
         });
