@@ -64,3 +64,22 @@ fn a_drive_with_the_backup_of_a_guest_is_not_retired_and_its_loss_reaches_the_gu
     assert!(lost.err.contains("was on that drive, too"), "{lost:#?}");
     guest.until("studio", "it is at risk", |status| status["verdict"] == "at-risk");
 }
+
+#[test]
+fn a_leaving_drive_that_is_unplugged_with_needed_originals_stays_listed_and_is_never_safe() {
+    let cluster = laptop();
+    let drive = cluster.place("Old");
+    let Some(plugged) = Plugged::at(&drive, &cluster.place("image"), "ext4") else { return };
+    protect(&cluster, &drive.join("Weddings"));
+    let backup = drive.join("Safelight");
+    cluster.ask("studio", &words!["volume", "add", format!("{},media=usb", backup.display())]).done();
+    cluster.ask("studio", &words!["volume", "retire", backup]).done();
+    drop(plugged);
+    let status = cluster.until("studio", "the drive is missed", |status| {
+        let volumes = status["volumes"].as_array().expect("a list");
+        volumes
+            .iter()
+            .any(|one| one["state"] == "unavailable" && one["kept_for"].to_string().contains("Weddings"))
+    });
+    assert_eq!(status["verdict"], "at-risk", "{status:#}");
+}

@@ -28,10 +28,15 @@ impl Leavers {
         let mut all = Self { drives: BTreeMap::new(), wipeable: BTreeSet::new(), warnings: Vec::new() };
         for (_, info) in node.manifest().each_volume() {
             let volume = info.volume;
-            if !node.is_leaving(&volume) || node.drive_has_left(&volume) {
+            if !node.is_leaving(&volume) || node.is_given_up(&volume) {
                 continue;
             }
-            let erasure = match safety::clear(node, health, Action::EraseDrive { volume, evidence }) {
+            let decision = safety::clear(node, health, Action::EraseDrive { volume, evidence });
+            // An unplugged drive stays in the list while anything on it is needed, be it only a folder or a guest.
+            if node.drive_has_left(&volume) && !decision.as_ref().is_err_and(holds_more_than_shards) {
+                continue;
+            }
+            let erasure = match decision {
                 Ok(_) => Erasure::Cleared,
                 Err(refusal) => Erasure::Refused(explain(node, local, gathered, &refusal)),
             };
@@ -56,6 +61,15 @@ impl Leavers {
     pub fn may_erase(&self, volume: &VolumeId) -> bool {
         matches!(self.drives.get(volume), Some(Erasure::Cleared))
     }
+}
+
+fn holds_more_than_shards(refusal: &Refusal) -> bool {
+    refusal.causes().any(|cause| {
+        matches!(
+            cause,
+            Cause::HoldsUnstoredWork { .. } | Cause::HoldsOriginals { .. } | Cause::HoldsGuest { .. }
+        )
+    })
 }
 
 /// Names what a drive holds besides the library's shards.

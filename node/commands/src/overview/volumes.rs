@@ -128,7 +128,8 @@ pub fn volumes(
 ) -> Vec<VolumeDoc> {
     let manifest = node.manifest();
     let now = wall_millis();
-    let present = manifest.volumes().into_iter().filter(|(id, _)| !node.drive_has_left(id));
+    let present =
+        manifest.volumes().into_iter().filter(|(id, _)| leaving.contains_key(id) || !node.drive_has_left(id));
     let documents = present.map(|(id, (host, info))| {
         let here = local.volumes.get(&id).filter(|_| host == node.id());
         let scrubbed = manifest.scrubbed(&id);

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, RollId, ShootId, VolumeId};
+use safelight_proto::record::VolumeInfo;
 use safelight_proto::vocabulary::Rule;
 
 use super::concern::{Cause, Concern, Severity};
@@ -125,6 +126,16 @@ pub struct Location {
     pub volumes: BTreeSet<VolumeId>,
     /// The drive also holds Safelight's data folder, so it is erased only when the whole computer is wiped.
     pub is_system_drive: bool,
+}
+
+impl Location {
+    /// The records of this computer's volumes that were on this drive, and are not found now.
+    pub fn absent_volumes<'a>(&'a self, node: &'a Node) -> impl Iterator<Item = &'a VolumeInfo> {
+        let own = node.manifest().each_volume().filter(|(host, _)| *host == node.id()).map(|(_, info)| info);
+        own.filter(|info| {
+            info.absent != 0 && (info.device == self.device || self.volumes.contains(&info.volume))
+        })
+    }
 }
 
 /// A working or watched folder.

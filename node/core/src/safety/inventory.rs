@@ -120,6 +120,7 @@ fn awaits_its_host(node: &Node, volume: VolumeId) -> bool {
 /// Whether erasing the drive with `volume` may destroy what lies at `location`. Drives that cannot be told apart count as one.
 fn shares_drive(node: &Node, drives: &Topology, location: &Location, volume: VolumeId) -> bool {
     location.volumes.contains(&volume)
+        || !location.is_system_drive && location.absent_volumes(node).any(|info| info.volume == volume)
         || drives.volume(volume).is_some()
             && node.apart_from(drives, &location.device).volume(volume).is_none()
 }

@@ -90,20 +90,16 @@ fn is_gone(node: &Node, folder: &Folder) -> bool {
         FolderState::Gone => return true,
         FolderState::Unplugged { last_seen_ms } => last_seen_ms,
     };
-    let own = node.manifest().each_volume().filter(|(host, _)| *host == node.id());
-    own.filter(|(_, info)| {
-        info.device == folder.location.device || folder.location.volumes.contains(&info.volume)
-    })
-    .filter_map(|(_, info)| left_at(node, info))
-    .any(|left_ms| last_seen_ms <= left_ms)
+    let absent = folder.location.absent_volumes(node);
+    absent.filter_map(|info| left_at(node, info)).any(|left_ms| last_seen_ms <= left_ms)
 }
 
-/// The time at which one of this node's volumes left for good.
+/// The time at which one of this node's absent volumes left for good.
 fn left_at(node: &Node, info: &VolumeInfo) -> Option<u64> {
     let volume = info.volume;
     if node.is_given_up(&volume) {
         return Some(node.manifest().get(&Key::Volume(volume, node.id()))?.hlc.millis());
     }
     let is_retired = node.manifest().is_retired(&Leaver::Volume(volume));
-    (is_retired && info.absent != 0).then(|| info.absent.saturating_add(UNPLUG_TOLERANCE_MS))
+    is_retired.then(|| info.absent.saturating_add(UNPLUG_TOLERANCE_MS))
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use safelight_common::units::{counted, quoted};
 use safelight_common::{Failure, Notice, Step, notice};
@@ -17,6 +18,8 @@ use crate::checkout::account::text;
 use crate::checkout::folder::Folder;
 use crate::checkout::place::UNKNOWN_DEVICE;
 use crate::context::Library;
+
+const MOUNT_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The working folder and the watched folders at one time.
 pub struct Folders {
@@ -67,14 +70,15 @@ impl Folders {
                     unreadable,
                 });
             }
-            let state = match library.watches.course(&folder.target()).unplugged_since_ms {
+            let device = place.as_ref().and_then(|place| place.device.clone());
+            let location = locate(&library.engine, device, place.as_ref().map(|place| place.drive.as_path()));
+            let state = match unplugged_since(&folder, &location).await? {
                 _ if folder.is_gone() => FolderState::Gone,
                 Some(last_seen_ms) => FolderState::Unplugged { last_seen_ms },
                 None => FolderState::Present,
             };
-            let device = place.as_ref().and_then(|place| place.device.clone());
             all.evidence.push(safety::Folder {
-                location: locate(&library.engine, device, place.as_ref().map(|place| place.drive.as_path())),
+                location,
                 state,
                 unchecked_ms: log.age_ms(),
                 has_unstored_work: folder.has_unstored_work(),
@@ -159,6 +163,14 @@ impl Folders {
                 "its originals have not been checked for half a year".into(),
                 notice!("plug in the drive with {}, and leave it in until it has been read", path),
             ),
+            Fault::SharesDrive if self.evidence[folder].location.device.contains('?') => (
+                "Safelight cannot tell whether its originals and a backup of them are on different drives".into(),
+                notice!(
+                    "if your backup drive does not hold {}, give it a name: add it again with `,drive=NAME` after its path",
+                    path
+                )
+                .offering(Step::AddVolume),
+            ),
             Fault::SharesDrive => (
                 "its originals and a backup of them share a drive".into(),
                 notice!("plug in your backup drive, make room on it, or add one that does not hold {}", path)
@@ -170,6 +182,20 @@ impl Folders {
             remedy,
         }
     }
+}
+
+/// When the folder was last seen, if its drive is unplugged. A large folder is scanned seldom, so its watcher can learn of that long
+/// after a volume on the same drive was missed.
+async fn unplugged_since(folder: &Folder, location: &Location) -> Result<Option<u64>, Failure> {
+    let known = folder.library.watches.course(&folder.target()).unplugged_since_ms;
+    let location = location.clone();
+    let core = &folder.library.engine.core;
+    if known.is_some() || core.ask(move |node| location.absent_volumes(node).next().is_none()).await? {
+        return Ok(known);
+    }
+    // The drive may hang instead.
+    let away = tokio::time::timeout(MOUNT_CHECK_TIMEOUT, folder.with(Folder::away)).await;
+    Ok(away.unwrap_or(Ok(None))?.map(|away| away.seen_ms))
 }
 
 /// Describes the drive with this `device` identity that is, or was, mounted at `mount`. Compares paths only, because the drive may
