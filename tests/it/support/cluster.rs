@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use safelight_platform::device::Space;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -15,6 +16,9 @@ use super::{RETRY_PAUSE, fs, pause};
 
 /// Longest wait for something that has to come true.
 pub const DEADLINE: Duration = Duration::from_secs(120);
+
+/// With less, nodes take their drives for full, fetch no thumbnails, or refuse the largest film.
+const FREE_BYTES_NEEDED: u64 = 15_000_000_000;
 
 /// Lines of a node's log that are shown when a test fails.
 const LOG_LINES: usize = 60;
@@ -348,6 +352,13 @@ impl Drop for Cluster {
         self.running.clear();
         if !thread::panicking() {
             return;
+        }
+        if let Ok(Space { free, .. }) = Space::of(self.folder.path())
+            && free < FREE_BYTES_NEEDED
+        {
+            eprintln!(
+                "--- only {free} bytes are free in the temporary folder; the tests need {FREE_BYTES_NEEDED}"
+            );
         }
         let logs = fs::read_dir(self.place("logs")).into_iter().flatten().flatten();
         let mut names: Vec<_> = logs.map(|log| log.file_name().to_string_lossy().into_owned()).collect();
