@@ -18,6 +18,9 @@ use crate::checkers::simulation::Simulation;
 
 const YEAR: i64 = 365 * DAY as i64;
 
+/// The engine's steady clock skips a longer gap between two events, so the core sees such a pause as sleep.
+const PAUSE_TAKEN_FOR_SLEEP: u64 = 120 * SECOND;
+
 /// What follows a fault: what people do about it, and when.
 pub(super) type Sequel = Vec<(u64, What)>;
 
@@ -181,6 +184,10 @@ impl Simulation {
     }
 
     fn pause(&mut self, machine: usize, span: u64) {
+        self.log(|| format!("machine {machine} is paused for {} seconds", span / SECOND));
+        if span > PAUSE_TAKEN_FOR_SLEEP {
+            self.sleep(machine, span);
+        }
         let until = self.now + span;
         let host = &mut self.machines[machine];
         host.paused_until = host.paused_until.max(until);
