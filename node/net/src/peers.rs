@@ -304,7 +304,7 @@ mod tests {
         ConnectionId::new_unchecked(n)
     }
 
-    /// What the engine is told now: `c` connected as a stranger, `m` as a member, `d` gone, `+` and `-` on the LAN or not.
+    /// The pending events, one letter each: `c` connected as a stranger, `m` as a member, `d` gone, `+` and `-` on the LAN or not.
     fn told(peers: &mut Peers) -> String {
         let mut told = String::new();
         while let Some(event) = peers.news() {

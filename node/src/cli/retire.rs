@@ -27,13 +27,13 @@ pub struct MovedArgs {
     /// The computer, by name or id
     #[arg(value_parser = values::name)]
     node: String,
-    /// It is used at several places, and counts as lost with any of them
+    /// The computer is used at several places, and counts as lost with any of them
     #[arg(long, group = "instead")]
     travels: bool,
-    /// It is being filled where it was seen, and moves later
+    /// The computer is being filled where it was seen, and moves later
     #[arg(long, group = "instead")]
     not_yet: bool,
-    /// It only seems to be at another place, because of a VPN
+    /// The computer only seems to be at another place, because of a VPN
     #[arg(long, group = "instead")]
     vpn: bool,
 }

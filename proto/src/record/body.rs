@@ -325,7 +325,7 @@ impl Seeding {
 /// Why a computer shares a local network with computers of other sites.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Explanation {
-    /// It is used at several sites.
+    /// The node is used at several sites.
     Travels,
     /// The network is a VPN, and says nothing about where it is.
     Vpn,

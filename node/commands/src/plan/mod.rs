@@ -49,7 +49,8 @@ impl Action for Plan {
             *name = engine.volumes.resolve(name.clone()).await;
         }
         let (worker, here) = (Arc::clone(engine), engine.volumes.all());
-        let (speeds, originals) = (Speeds::measured(engine), Folders::gather(&app.library).await?);
+        let speeds = Speeds::measured(engine);
+        let originals = Folders::gather(&app.library).await?;
         let wanted: Vec<Newcomer> = match &event {
             Supposed::Add { volumes, .. } => {
                 let volumes = volumes.clone();

@@ -79,7 +79,8 @@ fn job_folder<'a>(path: &'a [u8], file: &FileItem) -> &'a [u8] {
 pub(crate) fn is_named_after(folder: &[u8], shoot: &str) -> bool {
     let letters =
         |text: &[u8]| caseless(text).chars().filter(|letter| letter.is_alphanumeric()).collect::<String>();
-    let (name, shoot) = (letters(last_name(folder)), letters(shoot.as_bytes()));
+    let name = letters(last_name(folder));
+    let shoot = letters(shoot.as_bytes());
     let is_dated =
         name.strip_suffix(&shoot).is_some_and(|date| date.bytes().all(|byte| byte.is_ascii_digit()));
     !shoot.is_empty() && (is_dated || letters(folder) == shoot)

@@ -33,13 +33,13 @@ const ESTIMATE_REST: u32 = 50;
 
 /// A shoot that nothing can make safe is looked at for this long: a computer that just joined or came back may not have said
 /// yet which drives it has.
-const PATIENCE: Duration = Duration::from_secs(3);
+const HOPELESS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The same for files that seem deleted: another studio may have moved them, and its list is not indexed here yet.
-const PATIENCE_WITH_MISSING: Duration = Duration::from_secs(8);
+const MISSING_FILES_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// A drive that has lost shards fails its check and is closed. It is open again within this time, and then the repair begins.
-const PATIENCE_WITH_DRIVE: Duration = Duration::from_secs(15);
+const DRIVE_REOPEN_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// What the files still wait for.
 struct Standing {
@@ -115,8 +115,10 @@ async fn wait_for(
         failed_check_at = failed_check_at.or_else(|| judged.failed_check.then(Instant::now));
         let awaits_drive = judged.verdict().is_safe()
             && !judged.may_format()
-            && failed_check_at.is_some_and(|at| at.elapsed() < PATIENCE_WITH_DRIVE);
-        let (asked, rolls, verdict) = (Arc::clone(engine), judged.rolls.clone(), judged.verdict());
+            && failed_check_at.is_some_and(|at| at.elapsed() < DRIVE_REOPEN_TIMEOUT);
+        let asked = Arc::clone(engine);
+        let rolls = judged.rolls.clone();
+        let verdict = judged.verdict();
         let now = engine.core.ask(move |node| standing(node, &asked, rolls)).await?;
         // A vault sees only what others have checked, and a studio may better what it laid out.
         let is_moving = !engine.has_reading_key()
@@ -125,11 +127,11 @@ async fn wait_for(
             && motion.goes_on([now.pending, 0]);
         hopeless_since =
             (verdict == Verdict::AtRisk && !is_moving).then(|| hopeless_since.unwrap_or_else(Instant::now));
-        let patience = if judged.missing() > 0 { PATIENCE_WITH_MISSING } else { PATIENCE };
+        let timeout = if judged.missing() > 0 { MISSING_FILES_TIMEOUT } else { HOPELESS_TIMEOUT };
         let may_change = verdict == Verdict::CatchingUp
             || awaits_drive
             || (verdict == Verdict::AtRisk && is_moving)
-            || hopeless_since.is_some_and(|since| since.elapsed() < patience);
+            || hopeless_since.is_some_and(|since| since.elapsed() < timeout);
         if wait == Wait::Stored || !may_change {
             if judged.missing() > 0 {
                 let files = counted(judged.missing(), "of these files was", "of these files were");

@@ -148,7 +148,8 @@ fn take_in(
         return Err(Failure::usage(message));
     }
     let outcome = global.perform(request.clone().into())?;
-    let (exit, ingest): (Exit, IngestDoc) = (outcome.exit, read(outcome)?);
+    let exit = outcome.exit;
+    let ingest: IngestDoc = read(outcome)?;
     let report = reports.map(|folder| report::write(&folder, &ingest)).transpose();
     let report =
         report.inspect_err(|error| tell(&format!("safelight: the report cannot be written: {error}")));

@@ -62,10 +62,8 @@ pub(super) fn is_enough(state: &State, roll: &RollId, promised: &BTreeSet<(Volum
     }
     // Literal copies are a matter of whole shoots.
     let rule = Rule { full: false, ..state.rule_of_surplus(body) };
-    let (before, after) = (
-        evaluate_roll(&state.topology().with_sites_apart(), &rule, &all),
-        evaluate_roll(&topology, &rule, &rest),
-    );
+    let before = evaluate_roll(&state.topology().with_sites_apart(), &rule, &all);
+    let after = evaluate_roll(&topology, &rule, &rest);
     // Where the rule cannot be met, only what is all that is wanted may stand for it, and no vault's promise of what it
     // does not prove.
     let mut wanted = (0u16..).zip(&layout.volumes).filter(|(_, volume)| **volume != NOWHERE);
