@@ -224,6 +224,14 @@ impl Part<'_> {
         }
     }
 
+    /// The length and date of each recorded file that is gone or has changed.
+    fn replaced_states(&self) -> BTreeSet<(u64, i64)> {
+        let changed = files(&self.recorded).filter(|(path, _)| {
+            package(path).is_none() && differs(self.recorded.get(*path), self.found.get(*path))
+        });
+        changed.filter_map(|(_, file)| on_disk(file)).map(|file| (file.bytes, file.modified_ns)).collect()
+    }
+
     fn finish(self, folder: Path, scan: &mut Scan) {
         let mut count = Count { exists: self.visit == Visit::Listed, ..Count::default() };
         let mut is_open = self.scope.keeps_all;
@@ -235,6 +243,7 @@ impl Part<'_> {
             is_open |= file.presence == Presence::Missing
                 || file.doubt.is_some_and(|doubt| doubt.since_ms.abs_diff(self.scope.now_ms) < DOUBT_MS);
         }
+        let replaced = self.replaced_states();
         let absent =
             self.recorded.keys().filter(|path| !self.found.contains_key(*path)).map(|path| (path, None));
         for (path, found) in self.found.iter().map(|(path, found)| (path, Some(found))).chain(absent) {
@@ -244,6 +253,7 @@ impl Part<'_> {
             let record = self.recorded.get(path);
             let content = record.and_then(Item::file).and_then(on_disk).map(|file| &file.hash);
             if differs(record, found)
+                || may_be_renamed_twin(found, &replaced)
                 || (matches!(found, Some(Found::File(_)))
                     && content.is_some_and(|hash| self.scope.lost.contains(hash)))
             {
@@ -279,6 +289,13 @@ impl Part<'_> {
 
 fn unreadable(why: &'static str) -> Found {
     Found::Unreadable(io::Error::other(why).into())
+}
+
+/// The uncompressed frames of a burst can have one length and date. If they are renumbered on a drive without times of change,
+/// only the last name looks different, so the others have to be read, too.
+fn may_be_renamed_twin(found: Option<&Found>, replaced: &BTreeSet<(u64, i64)>) -> bool {
+    matches!(found, Some(Found::File(stat))
+        if [0, stat.modified_ns].contains(&stat.changed_ns) && replaced.contains(&(stat.bytes, stat.modified_ns)))
 }
 
 fn differs(record: Option<&Item>, found: Option<&Found>) -> bool {

@@ -55,6 +55,10 @@ impl DriveId {
         self.file_system.is_some()
     }
 
+    pub fn as_text(&self) -> Option<&str> {
+        self.file_system.as_deref()
+    }
+
     pub fn compare(&self, other: &Self) -> Sameness {
         Sameness::of(self.file_system.as_ref(), other.file_system.as_ref(), |one, other| one == other)
     }

@@ -14,7 +14,7 @@ use safelight_common::{Failure, Notice, RawPath, Signal, Step, blocking, notice,
 use safelight_core::shown::quoted;
 use safelight_proto::id::Hash;
 use safelight_store::Store;
-use safelight_store::db::folders::FolderId;
+use safelight_store::db::folders::{FolderId, Place};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
@@ -178,6 +178,11 @@ pub struct Share {
     pub has_photos: bool,
 }
 
+pub(crate) struct FormerDrive {
+    pub place: Place,
+    pub pending_files: u64,
+}
+
 /// What the watcher of a folder and commands share.
 #[derive(Default)]
 pub struct Shared {
@@ -191,8 +196,8 @@ pub struct Shared {
     pub(crate) hides_edits: AtomicBool,
     /// The folder has come back, or may be another, since the last whole scan began.
     pub(crate) needs_whole_scan: AtomicBool,
-    /// Files that were pending when another drive took its path. The watcher turns them into a gap.
-    pub(crate) left_on_other_drive: AtomicU64,
+    /// Set when another drive takes the folder's path, until the watcher has accounted for the work on the former one.
+    pub(crate) former_drive: Mutex<Option<FormerDrive>>,
     /// Where, if that was not at its own path.
     pub(crate) moved_to: Mutex<Option<PathBuf>>,
     /// A person has said that its present changes are meant.

@@ -155,7 +155,7 @@ fn a_namesake_does_not_hide_that_a_file_on_the_first_drive_is_not_backed_up() {
     told("unplugged before");
     let _other = Plugged::at(&point, &cluster.place("other"), "ext4");
     write(&jobs, "2.jpg", b"of another drive");
-    told("may be another");
+    told("another drive has taken its name");
 }
 
 #[cfg(target_os = "linux")]

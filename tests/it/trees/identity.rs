@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::Plugged;
 use crate::reused::recorded;
 use crate::support::photos::write;
-use crate::support::{Cluster, fs, warns};
+use crate::support::{Cluster, assert_same, fs, tree, warns};
 use crate::words;
 
 fn lacks(status: &Value, text: &str) -> bool {
@@ -116,4 +116,89 @@ fn a_drive_inside_a_folder_that_leaves_with_pending_work_is_asked_for() {
             warns(status, "nothing is mounted") && lacks(status, "unplugged before")
         });
     }
+}
+
+#[test]
+fn work_on_a_drive_that_has_lost_its_name_is_remembered_until_that_drive_is_scanned() {
+    let mut cluster = Cluster::easily_safe();
+    let [point, beside, first, second] =
+        ["media/T7", "media/T7_1", "first", "second"].map(|name| cluster.place(name));
+    let jobs = point.join("Jobs");
+    let Some(drive) = Plugged::at(&point, &first, "ext4") else { return };
+    write(&jobs, "Old/1.jpg", b"old");
+    cluster.ask("studio", &words!["watch", "add", jobs]).done();
+    until_safe(&cluster);
+    drop(drive);
+    let _second = Plugged::at(&point, &second, "ext4");
+    write(&jobs, "Other/2.jpg", b"other");
+    cluster.until("studio", "the swap is seen", |status| warns(status, "another drive than before"));
+    cluster.ask("studio", &words!["working", "forget", "--folder", jobs]).done();
+
+    let drive = Plugged::at(&beside, &first, "ext4");
+    write(&beside, "Jobs/Wedding/3.jpg", b"wedding");
+    cluster.until("studio", "she is told", |status| lacks(status, "taken its old path"));
+    drop(drive);
+    cluster.kill("studio");
+    cluster.start("studio");
+    recorded(&cluster, &jobs);
+    let status = cluster.status("studio");
+    assert!(status["verdict"] == "at-risk" && lacks(&status, "taken its old path"), "{status:#}");
+
+    let _drive = Plugged::at(&beside, &first, "ext4");
+    cluster.ask("studio", &words!["watch", "add", beside, "--shoot", "First"]).done();
+    until_safe(&cluster);
+}
+
+#[test]
+fn unstored_files_are_remembered_through_a_swap_that_no_scan_saw() {
+    let mut cluster = Cluster::easily_safe();
+    let [point, first, second] = ["media/T7", "first", "second"].map(|name| cluster.place(name));
+    let jobs = point.join("Jobs");
+    let Some(drive) = Plugged::at(&point, &first, "ext4") else { return };
+    write(&jobs, "Old/1.jpg", b"old");
+    write(&jobs, "Old/empty.jpg", b"");
+    cluster.ask("studio", &words!["watch", "add", jobs]).done();
+    cluster.until("studio", "one is not stored", |status| {
+        status["not_backed_up"]["files"] == 1 && lacks(status, "empty.jpg")
+    });
+    cluster.stop("studio");
+    drop(drive);
+    let drive = Plugged::at(&point, &second, "ext4");
+    write(&jobs, "Other/2.jpg", b"other");
+    cluster.start("studio");
+    cluster.until("studio", "she is told", |status| lacks(status, "another drive has taken its name"));
+    cluster.ask("studio", &words!["working", "forget", "--folder", jobs]).done();
+    recorded(&cluster, &jobs);
+    cluster.until("studio", "the second drive is stored", |_| {
+        let listed = cluster.ask("studio", &words!["watch", "list"]).done();
+        listed["folders"][0]["tally"]["waiting"] == 0
+    });
+    assert!(lacks(&cluster.status("studio"), "taken its name"), "the answer was about other files");
+
+    drop(drive);
+    let _drive = Plugged::at(&point, &first, "ext4");
+    write(&jobs, "Old/empty.jpg", b"downloaded");
+    until_safe(&cluster);
+}
+
+#[test]
+fn renumbered_frames_of_one_length_and_date_are_followed_on_exfat() {
+    let cluster = Cluster::easily_safe();
+    let point = cluster.place("media/T7");
+    let Some(_drive) = Plugged::at(&point, &cluster.place("image"), "exfat") else { return };
+    let frame = |number: u8| point.join(format!("Burst/{number}.NEF"));
+    let date = SystemTime::UNIX_EPOCH + Duration::from_secs(1_700_000_000);
+    for number in 1..=4 {
+        write(&point, &format!("Burst/{number}.NEF"), &[number; 1000]);
+        let times = std::fs::FileTimes::new().set_accessed(date).set_modified(date);
+        fs::File::open(frame(number)).and_then(|file| file.set_times(times)).expect("dated");
+    }
+    cluster.ask("studio", &words!["watch", "add", point]).done();
+    recorded(&cluster, &point);
+    fs::remove_file(frame(1)).expect("culled");
+    (2..=4).for_each(|number| fs::rename(frame(number), frame(number - 1)).expect("renamed"));
+    recorded(&cluster, &point);
+    let back = cluster.place("back");
+    cluster.ask("studio", &words!["restore", "--folder", point, "--to", back]).done();
+    assert_same(&tree(&point.join("Burst")), &back.join("Burst"));
 }

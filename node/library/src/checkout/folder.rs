@@ -33,7 +33,7 @@ use super::origins::{Bequest, released_tree};
 use super::place;
 use crate::context::Library;
 use crate::walk::why_unreadable;
-use crate::watches::{Census, Shared, WatchSettings, WatchTarget};
+use crate::watches::{Census, FormerDrive, Shared, WatchSettings, WatchTarget};
 
 /// A folder is known by so many files, which are spread over its first records.
 const PROBES: usize = 32;
@@ -60,7 +60,7 @@ pub struct Mounted {
     pub folder: Folder,
     pub drive: Drive,
     pub exclusions: Exclusions,
-    place: Place,
+    pub place: Place,
 }
 
 impl Folder {
@@ -252,8 +252,8 @@ impl Folder {
         };
         *self.shared.moved_to.lock() = Some(top).filter(|top| *top != real(&self.path));
         self.shared.needs_whole_scan.fetch_or(is_doubtful, Ordering::Relaxed);
-        if is_swapped {
-            self.shared.left_on_other_drive.fetch_max(pending_files, Ordering::Relaxed);
+        if let Some(place) = last.clone().filter(|_| is_swapped) {
+            self.shared.former_drive.lock().get_or_insert(FormerDrive { place, pending_files });
         }
         if identity != Identity::Same {
             self.change(&on_another_drive(&mounted.scan(&None, false)?), note_place)?;

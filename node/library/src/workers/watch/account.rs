@@ -13,6 +13,7 @@ use safelight_store::db::backlog::Gap;
 
 use super::catalogs::{is_paused, open_note};
 use super::gathering::ONLY_HERE;
+use super::other_drives;
 use super::remarks::reminder;
 use super::watcher::Watcher;
 use crate::backlog::{Gaps, UNSCANNED, file_gap};
@@ -22,7 +23,7 @@ use crate::checkout::folder::Folder;
 use crate::folders::alarm::Alarm;
 use crate::tally::Fate;
 use crate::walk::{VANISHED, why_unreadable};
-use crate::watches::{WatchSettings, WatchState};
+use crate::watches::{FormerDrive, WatchSettings, WatchState};
 
 const DELETED: &str = "it still lies here, but it was deleted from the library. Take the delete back, add it to a shoot again, or remove it here";
 const STALE_LOCK: &str = "this catalog has been locked for more than 12 hours. Close Lightroom; if that is not running, delete the .lock file beside the catalog";
@@ -32,7 +33,6 @@ const RESTLESS: &str = "it keeps changing. It is taken in once the program that 
 const HELD: &str = "many files here may be damaged, so these are not taken in until you decide";
 const IN_PACKAGE: &str =
     "it is recorded together with the rest of its catalog, once that can be read and has stopped changing";
-const DISPLACED: &str = "new work in this whole folder is not backed up, since another folder has taken its old path. Watch it here, too";
 /// The code of the gap that stands for all files in the queue.
 const QUEUED: &str = "queued";
 /// The code of the gap of a folder that cannot be scanned.
@@ -43,6 +43,7 @@ const UNPLUGGED: &str = "folder-unplugged";
 const UNIDENTIFIED: &str = "folder-unidentified";
 const HAS_NO_ID: &str = "its drive is not here, and Safelight cannot recognise that drive under another name. Plug it in, or watch the folder where it is now";
 const LEFT_EARLY: &str = "its drive was unplugged before the latest changes were backed up. Plug it in again";
+const LEFT_ON_NAMESAKE: &str = "its drive was unplugged before the latest changes were backed up, and another drive has taken its name. Plug the first in again";
 const WAS_EXCLUDED: &str = "its drive may have files that you no longer leave out. Plug it in";
 const STILL_AWAY: &str = "its drive was unplugged before the latest changes were backed up, and the one that is here now may be another. Plug the first in again, and answer the question about missing files";
 /// A catalog that has been locked for longer than a working day was left open, or its program has crashed.
@@ -173,9 +174,8 @@ impl Watcher {
             );
         }
         course.notes.extend(open_catalog);
-        let (remarks, displaced) = self.remarks(drive, scan).await;
-        course.notes.extend(remarks);
-        gaps.extend(displaced.map(|top| (top.display().to_string(), file_gap(DISPLACED, None))));
+        let displaced = other_drives::report_displaced(&self.folder).await;
+        course.notes.extend(self.remarks(drive, scan, displaced).await);
         // Pending files are written down before they are shown, and struck off only after their gaps are written.
         let waiting = course.tally.waiting;
         if waiting > 0 {
@@ -237,20 +237,37 @@ impl Watcher {
 
     /// The folder is back, or another drive has its path. Nothing is known of it until the scan ends.
     pub async fn report_return(&self) {
-        let backlog = &self.folder.library.backlog;
-        let left_behind = self.folder.shared.left_on_other_drive.swap(0, Ordering::Relaxed);
-        if left_behind > 0 {
-            let mut gaps = backlog.gaps(&self.folder.inlet());
-            ask_for_drive(
-                &mut gaps,
-                &self.folder.path.display().to_string(),
-                LEFT_EARLY,
-                left_behind,
-                self.shoot(),
-            );
-            backlog.report(vec![(self.folder.inlet(), gaps)]).await;
+        let former = self.folder.shared.former_drive.lock().take();
+        if let Some(former) = former {
+            self.report_former_drive(&former).await;
         }
-        backlog.add_unscanned(&self.folder.path);
+        self.folder.library.backlog.add_unscanned(&self.folder.path);
+    }
+
+    /// Moves the folder's unstored work into the backlog of the drive that has left, where no scan of the new one clears it.
+    async fn report_former_drive(&self, former: &FormerDrive) {
+        let backlog = &self.folder.library.backlog;
+        let mut gaps = backlog.gaps(&self.folder.inlet());
+        let unstored = gaps.extract_if(.., |_, gap| {
+            !gap.is_left_out && ![UNSCANNED, STUCK, UNIDENTIFIED, ONLY_HERE].contains(&gap.reason.code())
+        });
+        let counted: u64 = unstored.map(|(_, gap)| gap.files).sum();
+        self.hints.take();
+        let files = counted.max(former.pending_files).max(self.hints.take_writes().into());
+        if files == 0 {
+            return;
+        }
+        let path = self.folder.path.display().to_string();
+        let mut news = Vec::new();
+        if let Some(inlet) = other_drives::inlet(&former.place) {
+            let mut left = Gaps::new();
+            ask_for_drive(&mut left, &path, LEFT_ON_NAMESAKE, files, self.shoot());
+            news.push((inlet, left));
+        } else {
+            ask_for_drive(&mut gaps, &path, LEFT_EARLY, files, self.shoot());
+        }
+        news.push((self.folder.inlet(), gaps));
+        backlog.report(news).await;
     }
 
     /// Files become overdue also while a slow or hanging drive is read. Never returns.
@@ -274,6 +291,7 @@ impl Watcher {
         let Ok((Some(Away { seen_ms, is_identified }), pending_files)) = found else {
             return self.report_stuck(why).await;
         };
+        other_drives::report_displaced(&self.folder).await;
         let (library, inlet, path) =
             (&self.folder.library, self.folder.inlet(), self.folder.path.display().to_string());
         let (last, mut gaps) = (library.watches.course(&self.subject), library.backlog.gaps(&inlet));

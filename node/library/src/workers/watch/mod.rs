@@ -10,6 +10,7 @@ mod gathering;
 mod losses;
 mod misplaced;
 mod origin;
+mod other_drives;
 mod recent;
 mod remarks;
 mod round;

@@ -24,29 +24,27 @@ const REMINDER_MS: u64 = 30 * 24 * 3600 * 1000;
 const MAX_LINKS: usize = 256;
 
 impl Watcher {
-    /// Also returns where the folder lies unwatched, if another has taken its path.
-    pub async fn remarks(&self, drive: &Drive, scan: &Scan) -> (Vec<Notice>, Option<PathBuf>) {
+    /// `unwatched` is where the folder lies on its former drive, if another has taken its path.
+    pub async fn remarks(&self, drive: &Drive, scan: &Scan, unwatched: Option<PathBuf>) -> Vec<Notice> {
         let links = self.counts.values().flat_map(|count| &count.links).take(MAX_LINKS);
         let links = Vec::from_iter(links.map(|path| drive.at(path)));
         let (folder, Drive { top, working, .. }) = (self.folder.clone(), drive.clone());
         let has_missing = scan.recorded.values().any(is_missing);
-        let (others, unwatched) = blocking(move || {
+        let others = blocking(move || {
             let watched = WatchSettings::of(folder.store()).folders;
             let watched = watched.iter().map(|one| one.path.as_path().to_owned());
             let protected = Vec::from_iter(watched.chain(working).chain([top.clone()]));
-            let unwatched =
-                folder.displaced().filter(|top| !protected.iter().any(|other| top.starts_with(other)));
             let namesake = unwatched
                 .as_ref()
                 .map(|top| displaced(&folder, top))
                 .or_else(|| passed_over(&folder))
                 .or_else(|| swapped(&folder).filter(|_| has_missing));
-            ([namesake, leading_out(&links, &protected), set_aside(&top)], unwatched)
+            [namesake, leading_out(&links, &protected), set_aside(&top)]
         })
         .await;
         let mounts = scan.closed.iter().filter(|(_, why)| why.is_none());
         let notes = mounts.map(|(path, _)| unmounted(&drive.at(path))).chain(others.into_iter().flatten());
-        (notes.collect(), unwatched)
+        notes.collect()
     }
 }
 

@@ -18,8 +18,8 @@ use safelight_platform::watch::{ChangeHints, Changed};
 use super::catalogs::is_paused;
 use super::gathered::Gathered;
 use super::losses::LossCheck;
-use super::misplaced;
 use super::round::Round;
+use super::{misplaced, other_drives};
 use crate::checkout::drive::{Drive, as_path};
 use crate::checkout::folder::{Folder, Within};
 use crate::checkout::origins::own_history;
@@ -280,6 +280,7 @@ impl Watcher {
         if has_returned {
             self.report_return().await;
         }
+        other_drives::forget_within(&self.folder.library.backlog, &mounted.place).await;
         let mut within = self.within.clone().filter(|_| !has_returned);
         let hints = Arc::clone(&self.hints);
         let known: BTreeSet<Path> = self.settling.0.keys().cloned().collect();
