@@ -74,7 +74,7 @@ pub fn notices_given(node: &Node) -> Vec<Notice> {
         let end = manifest.gave_notice_at(id).filter(|_| node.counts(id) && !is_bucket(*id))?.millis().saturating_add(NOTICE_MS);
         let name = public(&plain(&node.name_of(id)));
         match node.condition(id)? {
-            Condition::Retired => (now < end).then(|| notice!("host-gave-notice", "{} has given notice, and your photos no longer need it. If you lack a place, ask its owner to take that back", name)),
+            Condition::Retired => (now < end).then(|| notice!("host-gave-notice", "{} has given notice, and no longer has anything that your photos need. If you lack a place, ask its owner to take that back", name)),
             _ => Some(notice!(
                 "host-gave-notice",
                 "{} has given notice, and may stop keeping your photos on {}. New cards and edits no longer go there. Your photos move by themselves if your other drives and places meet your rule without it. If not, add one now: {}",

@@ -91,8 +91,8 @@ pub(super) async fn report(library: &Library, taken: &Tally, shoot: &str) {
 pub(super) fn advice(files: u64, card: &str) -> Notice {
     notice!(
         "card-damaged",
-        "{} damaged, and the card reader may be at fault. Import the card again with another reader. To accept the files as they \
-         are, use `{}`",
+        "{} damaged, and the card reader may be at fault. Import the card again with another reader. If that gives the same \
+         result, accept the files as they are: `{}`",
         public(&counted(files, "file looks", "files look")),
         Step::AcceptDamaged { path: quoted(Path::new(card)) }
     )
@@ -114,8 +114,8 @@ pub fn warning(backlog: &Backlog) -> Option<Notice> {
     let folder = first.parent().filter(|_| paths.len() > 1).unwrap_or(first);
     Some(notice!(
         "damaged-files",
-        "{} damaged when imported, starting with {}. Keep the card or the original, and import it again with another reader. To \
-         accept the files as they are, use `{}`",
+        "{} damaged when imported, starting with {}. Keep the card or the original, and import it again with another reader. If \
+         that gives the same result, accept the files as they are: `{}`",
         public(&counted(paths.len() as u64, "file looked", "files looked")),
         first,
         Step::AcceptDamaged { path: quoted(folder) }
