@@ -67,6 +67,38 @@ fn a_drive_of_a_computer_that_is_gone_counts_at_once_on_the_new_one() {
 }
 
 #[test]
+fn a_laptop_that_starts_without_a_drive_does_not_take_it_back_from_the_desk() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd", "hdd"]);
+    cluster.join_studio("laptop", &["usb"]);
+    cluster.start("laptop");
+    cluster.until_online("studio", 2);
+    handful(&cluster.place("card"), 301);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    cluster.until_safe("studio", "Smith");
+    cluster.stop("laptop");
+    cluster.until_away("studio", "laptop");
+
+    let at_desk = cluster.place("at the desk");
+    fs::rename(cluster.volume("laptop", "usb"), &at_desk).expect("carried");
+    cluster.ask("studio", &words!["volume", "add", at_desk]).done();
+    cluster.ask("studio", &words!["volume", "eject", at_desk]).done();
+    fs::rename(&at_desk, cluster.place("drawer")).expect("unplugged");
+    cluster.stop("studio");
+    cluster.start("laptop");
+    cluster.start("studio");
+    cluster.introduce("studio", "laptop");
+    // The laptop has the last word, since it misses the drive after the desk did.
+    for node in ["laptop", "studio"] {
+        cluster.until(node, "the drive is missed at the studio", |status| {
+            let volumes = status["volumes"].as_array().expect("a list");
+            let usb = volumes.iter().find(|volume| volume["media"] == "usb").expect("listed");
+            usb["site"] == "studio" && usb["state"] == "unavailable" && status["verdict"] == "at-risk"
+        });
+    }
+}
+
+#[test]
 fn a_new_computer_is_set_up_on_the_old_drive() {
     let mut cluster = Cluster::three_sites();
     let card = cluster.place("card");

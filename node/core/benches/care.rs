@@ -94,6 +94,7 @@ impl Library {
             waits: 0,
             has_strays: false,
             fault: None,
+            last_seen: 0,
             carried_to: None,
         };
         self.say(node, Body::from(info))

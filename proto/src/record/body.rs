@@ -116,6 +116,8 @@ pub struct VolumeInfo {
     /// Set if it is a storage bucket.
     pub bucket: Option<BucketInfo>,
     pub fault: Option<VolumeFault>,
+    /// While it is absent: a time at which this node still had it, milliseconds since 1970. Zero if unknown.
+    pub last_seen: u64,
 }
 
 impl From<NodeInfo> for Body {

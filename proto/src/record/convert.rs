@@ -172,6 +172,7 @@ fn volume_to_schema(b: &VolumeInfo) -> schema::Volume {
         has_strays: b.has_strays,
         bucket: b.bucket.as_ref().map(bucket::to_schema),
         fault: fault::to_schema(b.fault) as i32,
+        last_seen: b.last_seen,
     }
 }
 
@@ -196,6 +197,7 @@ fn volume_from_schema(b: schema::Volume) -> Result<VolumeInfo> {
         has_strays: b.has_strays,
         bucket: b.bucket.map(bucket::from_schema).transpose()?,
         fault: fault::from_schema(b.fault),
+        last_seen: b.last_seen,
     })
 }
 

@@ -34,6 +34,7 @@ fn bodies() -> Vec<Body> {
         waits: 0,
         has_strays: false,
         fault: None,
+        last_seen: 0,
         carried_to: None,
     };
     vec![

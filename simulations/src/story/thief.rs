@@ -280,6 +280,7 @@ fn drives(node: &Node, site: &Site, dice: &mut Dice) -> Vec<Body> {
         waits: 0,
         has_strays: false,
         fault: None,
+        last_seen: 0,
         carried_to: None,
     })]
 }

@@ -101,10 +101,29 @@ impl Manifest {
         }
     }
 
-    /// Looks anew which node a volume hangs on: the latest that says so.
+    /// The author of the latest record of `volume`, who need not be its host.
+    pub(crate) fn last_to_report(&self, volume: VolumeId) -> Option<NodeId> {
+        self.volume_records(volume).max_by_key(|entry| entry.rank()).map(|entry| entry.author)
+    }
+
+    fn volume_records(&self, volume: VolumeId) -> impl Iterator<Item = &Entry> {
+        self.range(Key::Volume(volume, LOW_NODE)..=Key::Volume(volume, HIGH_NODE)).map(|(_, entry)| entry)
+    }
+
+    /// Recomputes the host of a volume: the node that had it last. Missing a drive is no claim to it, or a laptop that wakes up
+    /// without one would take it back from the computer, and the place, where it has been since.
     fn note_host(&mut self, volume: VolumeId) {
-        let claims = self.range(Key::Volume(volume, LOW_NODE)..=Key::Volume(volume, HIGH_NODE));
-        match claims.max_by_key(|(_, entry)| entry.rank()).map(|(_, entry)| entry.author) {
+        let had_it_at = |entry: &Entry| match &entry.body {
+            Body::Volume(info) if info.absent != 0 && info.last_seen != 0 => {
+                info.last_seen.min(entry.hlc.millis())
+            }
+            _ => entry.hlc.millis(),
+        };
+        match self
+            .volume_records(volume)
+            .max_by_key(|entry| (had_it_at(entry), entry.rank()))
+            .map(|entry| entry.author)
+        {
             Some(host) => drop(self.index.hosts.insert(volume, host)),
             None => drop(self.index.hosts.remove(&volume)),
         }

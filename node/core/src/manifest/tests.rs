@@ -101,6 +101,7 @@ fn holdings_count_only_from_the_volumes_own_node() {
         waits: 0,
         has_strays: false,
         fault: None,
+        last_seen: 0,
         carried_to: None,
     };
     let mut records = membership();

@@ -49,7 +49,7 @@ impl Manifest {
         }
     }
 
-    /// All volumes with the node each hangs on. A volume that several nodes claim is its latest claimant's.
+    /// All volumes with the node each hangs on. A volume that several nodes claim belongs to the one that had it last.
     pub fn volumes(&self) -> BTreeMap<VolumeId, (NodeId, &VolumeInfo)> {
         self.each_volume().map(|(host, info)| (info.volume, (host, info))).collect()
     }

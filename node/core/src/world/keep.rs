@@ -90,7 +90,8 @@ impl<O: Observer> World<O> {
         let travels = self.drives.get(&volume).is_some_and(|drive| drive.at.is_none() && !drive.dead);
         let site = info.site.clone().filter(|_| travels);
         let absent = self.machines[machine].clocks(self.now).wall.max(1);
-        let body = Body::from(VolumeInfo { absent, site, ..info.clone() });
+        let last_seen = node.reported_present_at(&volume).unwrap_or(0);
+        let body = Body::from(VolumeInfo { absent, site, last_seen, ..info.clone() });
         self.hear(machine, Event::Say(vec![body]));
     }
 
@@ -169,6 +170,7 @@ fn info_of(drive: &Drive, refuses: u64) -> VolumeInfo {
         waits: 0,
         has_strays: false,
         fault: None,
+        last_seen: 0,
         carried_to: None,
     }
 }

@@ -1,5 +1,6 @@
 //! Search for a volume in the system's usual mount points.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
@@ -27,8 +28,7 @@ pub fn find(volume: VolumeId, home: &Path) -> Option<PathBuf> {
 }
 
 fn find_in(place: &Path, depth: usize, volume: VolumeId, home: &Path) -> Option<PathBuf> {
-    let folders = fs::read_dir(place).into_iter().flatten().flatten().take(MAX_FOLDERS);
-    folders.map(|entry| entry.path()).filter(|path| path.is_dir()).find_map(|folder| {
+    subfolders(place).find_map(|folder| {
         let deeper = || (depth > 1).then(|| find_in(&folder, depth - 1, volume, home)).flatten();
         find_on(&folder, volume, home).or_else(deeper)
     })
@@ -39,6 +39,27 @@ pub fn find_on(drive: &Path, volume: VolumeId, home: &Path) -> Option<PathBuf> {
     std::iter::once(drive.to_owned())
         .chain(tails(home).map(|tail| drive.join(tail)))
         .find(|folder| matches!(Marker::read(folder), Ok(Some(marker)) if marker.volume == volume))
+}
+
+/// Lists the volumes that lie at the top of a drive in a usual place, or one folder below. Reads only markers. Blocks.
+pub fn mounted_volumes() -> BTreeMap<VolumeId, PathBuf> {
+    let mut places = mount_folders();
+    let mut volumes = BTreeMap::new();
+    while let Some((place, depth)) = places.pop() {
+        if is_mount(&place) {
+            let folders = subfolders(&place).chain([place.clone()]);
+            volumes.extend(folders.filter_map(|folder| Some((Marker::read(&folder).ok()??.volume, folder))));
+        }
+        if depth > 0 {
+            places.extend(subfolders(&place).map(|folder| (folder, depth - 1)));
+        }
+    }
+    volumes
+}
+
+fn subfolders(place: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    let entries = fs::read_dir(place).into_iter().flatten().flatten().take(MAX_FOLDERS);
+    entries.map(|entry| entry.path()).filter(|path| path.is_dir())
 }
 
 /// The ends of a path, from its last name on.

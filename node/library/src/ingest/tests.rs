@@ -223,6 +223,7 @@ impl Lab {
             waits: 0,
             has_strays: false,
             fault: None,
+            last_seen: 0,
             carried_to: None,
         };
         self.hear(&key, Body::from(info)).await;

@@ -137,6 +137,7 @@ pub(crate) fn volume_info(member: u8, media: Media) -> Body {
         waits: 0,
         has_strays: false,
         fault: None,
+        last_seen: 0,
         carried_to: None,
     })
 }

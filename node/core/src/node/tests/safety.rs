@@ -295,3 +295,38 @@ fn originals_on_a_retired_drive_keep_it_in_use_and_stop_counting_when_it_leaves(
     assert!(assessment.verdict().is_safe(), "{assessment:?}");
     assert!(assessment.reliance().iter().any(|reliance| reliance.on == Silent::Folder(0)));
 }
+
+#[test]
+fn a_silent_drive_is_not_relied_on_at_its_place_while_it_is_plugged_in_here() {
+    let (mut world, _) = safe_library();
+    let mut scene = Scene::new();
+    scene.computer.visiting_drives.insert(volume(3));
+    assert!(scene.assess(&world).verdict().is_safe(), "its own computer has it, so this is a copy");
+    world.part_from_all(2);
+    world.pass(HOUR);
+    let assessment = scene.assess(&world);
+    assert_eq!(assessment.concerns()[0].cause, Cause::DriveIsHere(volume(3)));
+    assert_eq!(assessment.verdict(), Verdict::AtRisk);
+}
+
+#[test]
+fn an_unplugged_drive_counts_where_it_was_last_seen_whoever_misses_it_last() {
+    let (mut world, _) = safe_library();
+    let miss = |world: &mut World, node: u8| {
+        let info = world.node(node).manifest().volume(&volume(3)).expect("known").1.clone();
+        let last_seen = world.node(node).reported_present_at(&volume(3)).expect("it was there");
+        let absent = world.clocks(node).wall;
+        world.tell(node, Event::Say(vec![Body::from(VolumeInfo { absent, last_seen, ..info })]));
+        world.pass(10_000);
+    };
+    world.part_from_all(2);
+    world.tell(1, Event::Say(vec![volume_info(3, Media::Nas)]));
+    world.pass(10_000);
+    miss(&mut world, 1);
+    miss(&mut world, 2);
+    world.meet_all(2);
+    world.pass(60_000);
+    for node in 1..=3 {
+        assert_eq!(world.node(node).manifest().host_of(&volume(3)), Some(id(1)), "on node {node}");
+    }
+}

@@ -88,8 +88,16 @@ impl State {
     /// the lists until its owner gives it up.
     pub fn dead_volume_record(&self, volume: &VolumeId) -> Option<Body> {
         let (host, info) = self.manifest().volume(volume)?;
-        let dead = VolumeInfo { absent: GIVEN_UP, free: 0, site: None, fault: None, ..info.clone() };
+        let dead =
+            VolumeInfo { absent: GIVEN_UP, free: 0, site: None, fault: None, last_seen: 0, ..info.clone() };
         (host == self.id() && *info != dead).then_some(Body::from(dead))
+    }
+
+    /// The time of the standing record of `volume`, milliseconds since 1970, if that says that it is plugged in.
+    pub fn reported_present_at(&self, volume: &VolumeId) -> Option<u64> {
+        let (host, info) = self.manifest().volume(volume)?;
+        let entry = self.manifest().get(&Key::Volume(*volume, host))?;
+        (info.absent == 0).then(|| entry.hlc.millis())
     }
 
     /// Since when `volume` is missed, milliseconds since 1970, where that is known.
@@ -101,8 +109,15 @@ impl State {
     /// takes it over: what its node said of it then counts no longer. Should it come back, its node says all of it anew.
     pub fn give_up_records(&self, volume: &VolumeId) -> Vec<Body> {
         let Some((_, info)) = self.manifest().volume(volume) else { return Vec::new() };
-        let gone =
-            VolumeInfo { absent: GIVEN_UP, free: 0, site: None, bucket: None, fault: None, ..info.clone() };
+        let gone = VolumeInfo {
+            absent: GIVEN_UP,
+            free: 0,
+            site: None,
+            bucket: None,
+            fault: None,
+            last_seen: 0,
+            ..info.clone()
+        };
         let retired = Retired { what: Leaver::Volume(*volume), retired: true };
         let holds = |roll: &RollId| {
             let said = self.manifest().get(&Key::Holding(*roll, *volume, self.id())).map(|entry| &entry.body);

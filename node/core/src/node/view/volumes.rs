@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::{BucketInfo, Grace, Leaver, Roll, VolumeInfo};
-use safelight_proto::vocabulary::{Role, Site};
+use safelight_proto::vocabulary::{Media, Role, Site};
 
 use crate::node::facts::pool::{Inputs, Pool, VolumeStatus};
 use crate::node::state::State;
@@ -71,9 +71,28 @@ impl State {
     /// got it any more, or cannot be asked, or is a vault where this is a studio. Two that both have it let it be.
     pub fn may_claim(&self, volume: &VolumeId) -> bool {
         self.manifest().volume(volume).is_some_and(|(host, info)| {
+            if host == self.id() {
+                // Versions before 0.9 go by the latest record, even if that only says that its node misses the drive.
+                return self.manifest().last_to_report(*volume) != Some(host);
+            }
             let outranks = self.am_studio() && !self.is_studio(&host);
-            host != self.id() && (info.absent != 0 || !self.is_near(&host) || outranks)
+            info.absent != 0 || !self.is_near(&host) || outranks
         })
+    }
+
+    /// The silent drives of other computers that count at another place than this one, and that can be carried here.
+    pub fn drives_expected_elsewhere(&self) -> BTreeSet<VolumeId> {
+        let manifest = self.manifest();
+        let here = manifest.stands_at(&self.id());
+        let expected = manifest.each_volume().filter(|(host, info)| {
+            *host != self.id()
+                && !matches!(info.media, Media::Nas | Media::Cloud)
+                && !info.trust_declared
+                && !self.answers(&info.volume)
+                && manifest.site_of(info, host) != here
+                && self.shards_count(host, info)
+        });
+        expected.map(|(_, info)| info.volume).collect()
     }
 
     /// Whether `volume` is to be emptied, by itself or with its node.

@@ -108,6 +108,7 @@ pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Res
         carried_to: None,
         bucket: Some(bucket),
         fault: None,
+        last_seen: 0,
     };
     drives::publish(engine, info, true).await?;
     let then = match problem {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
-use safelight_common::wall_millis;
+use safelight_common::{blocking, wall_millis};
 use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_drive::FsVolume;
@@ -22,12 +22,25 @@ const ROOM_CHANGE: u64 = 100;
 /// Nobody is advised to raise a limit into the last twentieth of a drive.
 const KEPT_FREE: u64 = 20;
 
+fn opened_key(id: VolumeId) -> String {
+    format!("opened {id}")
+}
+
+/// Saves the time at which a volume was opened. Its record does not show that if nothing else has changed.
+pub(super) async fn note_opened(engine: &Engine, id: VolumeId) {
+    let store = Arc::clone(&engine.store);
+    if let Err(error) = blocking(move || store.keep_document(&opened_key(id), &wall_millis())).await {
+        tracing::warn!(volume = %id, %error, "the time at which a volume was opened is not saved");
+    }
+}
+
 /// Tells everyone that a volume of this node cannot be found, and since when. Nothing on it is given up by that.
 pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool, is_denied: bool) {
     let me = engine.me;
-    let said =
-        engine.core.ask(move |node| node.manifest().volume(&id).map(|(host, info)| (host, info.clone())));
-    if let Ok(Some((host, info))) = said.await
+    let said = engine.core.ask(move |node| {
+        node.manifest().volume(&id).map(|(host, info)| (host, info.clone(), node.reported_present_at(&id)))
+    });
+    if let Ok(Some((host, info, reported_ms))) = said.await
         && host == me
         && (info.absent == 0 || is_denied && info.fault.is_none())
     {
@@ -35,7 +48,10 @@ pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool, is
         let since = if info.absent == 0 { wall_millis().max(2) } else { info.absent };
         // The fault lasts until the volume opens again: unplugging does not make it readable.
         let fault = is_denied.then_some(VolumeFault::AccessDenied);
-        let absent = VolumeInfo { absent: since, site, fault, ..info };
+        // Not the present time: the drive may have left while this computer was asleep or off.
+        let last_seen =
+            reported_ms.map_or(info.last_seen, |at| at.max(engine.store.document(&opened_key(id))));
+        let absent = VolumeInfo { absent: since, site, fault, last_seen, ..info };
         // A node that is stopping says it at its next start.
         let _ = engine.core.settle(Event::Say(vec![Body::from(absent)])).await;
     }
@@ -76,6 +92,7 @@ pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Resu
         has_strays,
         bucket: None,
         fault: volume.fault(),
+        last_seen: 0,
     };
     publish(engine, info, volume.capacity().is_some()).await
 }
