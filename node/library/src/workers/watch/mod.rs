@@ -15,6 +15,7 @@ mod recent;
 mod remarks;
 mod round;
 mod storing;
+mod unplugged;
 mod watcher;
 
 use std::path::PathBuf;
