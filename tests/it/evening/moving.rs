@@ -136,10 +136,42 @@ fn a_new_laptop_gets_folders_drives_and_buckets_and_uploads_no_photo_again() {
     assert_same(&tree(&silver), &cluster.restore_all("new", "back", &["--without", "cloud"]));
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn a_photo_drive_that_comes_under_another_user_name_is_not_safe_until_it_is_protected() {
+    let mut cluster = laptop();
+    let [old, new, image] = ["anna/Silver 71", "anna2/Silver 71", "image"].map(|name| cluster.place(name));
+    let Some(drive) = Plugged::at(&old, &image, "ext4") else { return };
+    protect(&cluster, &old.join("Jobs"));
+    cluster.join_studio("new", &["ssd", "usb"]);
+    cluster.start("new");
+    eventually(|| {
+        let told = cluster.ask("new", &words!["history"]).out;
+        told.contains("Jobs").then_some(()).ok_or(told)
+    });
+    cluster.until("studio", "all has left", |status| status["verdict"] == "safe");
+    cluster.kill("studio");
+    drop(drive);
+    cluster.ask("new", &words!["takeover", "studio"]).done();
+
+    let drive = Plugged::at(&new, &image, "ext4");
+    let jobs = new.join("Jobs");
+    let status = cluster.until("new", "it counts", |status| not_backed_up(status) == ["Jobs"]);
+    assert_eq!(status["not_backed_up"]["named"][0]["path"], jobs.to_str().expect("text"));
+    drop(drive);
+    cluster.stop("new");
+    cluster.start("new");
+    assert_eq!(not_backed_up(&cluster.status("new")), ["Jobs"], "it is remembered");
+    let _drive = Plugged::at(&new, &image, "ext4");
+    cluster.ask("new", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    cluster.until("new", "it is protected", |status| not_backed_up(status).is_empty());
+}
+
 #[test]
 fn a_photo_drive_that_comes_after_the_recovery_is_not_safe_until_it_is_protected() {
     let mut cluster = laptop();
-    let [drive, drawer, work, jobs] = ["T7", "drawer", "T7/Work", "T7/Jobs"].map(|name| cluster.place(name));
+    let [drive, drawer, work, jobs] =
+        ["Late", "drawer", "Late/Work", "Late/Jobs"].map(|name| cluster.place(name));
     one(&work, "Baker/1.CR3", 7, 100_000);
     cluster.ask("studio", &words!["config", "working.folder", work]).done();
     until_files(&cluster, "Baker", 1);

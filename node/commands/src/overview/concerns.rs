@@ -1,7 +1,7 @@
 //! Puts the library's concerns, and its reliance on silent members, into words.
 
 use safelight_common::notice::public;
-use safelight_common::units::{counted, moment, quoted, rfc3339};
+use safelight_common::units::{counted, moment, rfc3339};
 use safelight_common::{Notice, Step, Verdict, notice};
 use safelight_core::node::Node;
 use safelight_core::safety::{Assessment, Cause, Concern, Reliance, Severity, Silent};
@@ -86,9 +86,6 @@ pub fn documents(assessment: &Assessment) -> Vec<ConcernDoc> {
 fn document(concern: &Concern) -> ConcernDoc {
     let (cause, summary) = match concern.cause {
         Cause::Shards | Cause::Originals(_) => (SHOOTS, "some shoots are not protected as your rule asks"),
-        Cause::DriveIsHere(_) => {
-            ("drive-is-here", "a drive that should be at another place is plugged in here")
-        }
         Cause::Backlog => (BACKLOG, "some files are not backed up"),
         Cause::BacklogElsewhere(_) => {
             (BACKLOG_ELSEWHERE, "another computer has files that are not backed up")
@@ -168,15 +165,6 @@ pub fn remedies(node: &Node, gathered: &Gathered, assessment: &Assessment) -> Ve
                     "drive-unread",
                     "{} is still being checked for work that your library does not know",
                     public(&path.display())
-                )
-            })),
-            Cause::DriveIsHere(volume) => all.extend(gathered.visiting_drives.get(&volume).map(|path| {
-                notice!(
-                    "drive-is-here",
-                    "{} is plugged into this computer, but your backup relies on it being at another place. Take it back \
-                     there, or use it here: {}",
-                    public(&node.drive_name(&volume)),
-                    Step::AddFolder { path: quoted(path) }
                 )
             })),
             Cause::ListsMissing => all.push(notice!(

@@ -30,6 +30,4 @@ pub struct Gathered {
     pub history_problem: Option<Notice>,
     /// The folders of [`Computer::unread_drives`].
     pub unread_drives: BTreeMap<VolumeId, PathBuf>,
-    /// The folders of [`Computer::visiting_drives`].
-    pub visiting_drives: BTreeMap<VolumeId, PathBuf>,
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use safelight_common::{Failure, timing, wall_millis};
 use safelight_core::safety::{Computer, History, Unstored};
-use safelight_engine::workers::drives::{origin, visiting_drives};
+use safelight_engine::workers::drives::origin;
 use safelight_library::folders::alarm::Alarm;
 use safelight_library::moments;
 use safelight_library::originals::evidence::Folders;
@@ -39,7 +39,6 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
     alarms.retain(|alarm| !alarm.is_accepted);
     let guests = GuestsDoc::of(&app.hosting).await;
     let buckets = LiveBuckets::of(engine).await;
-    let visiting_drives = visiting_drives(engine).await?;
     let orphaned_buckets = orphans::warnings(engine).await?;
     // Damage to a setting shows when it is read, so this comes after everything that reads one.
     let unreadable = unreadable::all(app);
@@ -55,7 +54,6 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
         has_damaged_folder: !alarms.is_empty(),
         history,
         unread_drives: unread_drives.keys().copied().collect(),
-        visiting_drives: visiting_drives.keys().copied().collect(),
         unknown_bucket_bytes: buckets.unknown_bytes(),
         has_orphaned_bucket: !orphaned_buckets.is_empty(),
         guests: guests_as_evidence(engine, &app.hosting, &guests).await?,
@@ -72,6 +70,5 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
         unreadable,
         history_problem,
         unread_drives,
-        visiting_drives,
     })
 }

@@ -110,7 +110,18 @@ impl FormerFolder {
 
     /// Whether it is at its old path. Blocks.
     pub(super) fn is_there(&self) -> bool {
-        let path = Path::new(&self.path);
+        self.is_at(Path::new(&self.path))
+    }
+
+    /// Looks at its old path, and on the drive of the same name among the `mounts`. Blocks.
+    pub(super) fn find(&self, mounts: &[PathBuf]) -> Option<PathBuf> {
+        [Some(PathBuf::from(&self.path)), on_its_drive(&self.path, mounts)]
+            .into_iter()
+            .flatten()
+            .find(|path| self.is_at(path))
+    }
+
+    fn is_at(&self, path: &Path) -> bool {
         path.is_absolute() && if self.shoot.is_some() { path.is_dir() } else { is_marked(path) }
     }
 

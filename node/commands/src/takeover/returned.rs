@@ -1,15 +1,16 @@
 //! A photo drive that is plugged in after the takeover. Its owner works on as before, but nothing watches its folders yet.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use safelight_common::{Failure, Notice, Signal, Step, notice};
+use safelight_common::{Failure, Notice, Signal, Step, notice, timing};
 use safelight_engine::settings::working_folder;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::Library;
-use safelight_library::backlog::{Gaps, file_gap};
+use safelight_library::backlog::file_gap;
 use safelight_library::store::with_store;
 use safelight_library::watches::WatchSettings;
+use safelight_platform::device::mounted;
 use safelight_store::db::backlog::Inlet;
 use safelight_store::{Store, StoreError};
 
@@ -28,28 +29,45 @@ impl Worker for ReturnedFolders {
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
-        let before = self.0.backlog.gaps(&inlet());
-        let (gaps, is_looking) = with_store(&self.0.engine, move |store| {
+        let mut gaps = self.0.backlog.gaps(&inlet());
+        let (gaps, next) = with_store(&self.0.engine, move |store| {
             let away = unprotected(store)?;
-            let is_looking = !away.is_empty() && TakeoverDoc::last(store).is_some();
-            let back =
-                away.iter().filter(|one| before.contains_key(&one.path) || (is_looking && one.is_there()));
-            Ok((
-                Gaps::from_iter(back.map(|one| (one.path.clone(), file_gap(advice(store, one), None)))),
-                is_looking,
-            ))
+            let protected = WatchSettings::protected(store);
+            gaps.retain(|path, _| !protected.iter().any(|top| Path::new(path).starts_with(top)));
+            for (former, path) in away.iter().filter_map(|(former, found)| Some((former, found.as_ref()?))) {
+                gaps.insert(path.display().to_string(), file_gap(advice(store, former, path), None));
+            }
+            let next = if away.is_empty() {
+                Next::OnChange
+            } else if TakeoverDoc::last(store).is_some() {
+                Next::soon()
+            } else {
+                // A photo drive can lie in a drawer for years.
+                Next::Within(timing().max_pause)
+            };
+            Ok((gaps, next))
         })
         .await?;
         self.0.backlog.report(vec![(inlet(), gaps)]).await;
-        Ok(Next::unless(!is_looking))
+        Ok(next)
     }
 }
 
 /// The warnings about folders that are not watched again, without those that the backlog tells of.
 pub(crate) fn still_away(library: &Library) -> impl Iterator<Item = Notice> + use<> {
     let gaps = library.backlog.gaps(&inlet());
+    // The backlog names a folder by its path here, which may differ from the old one.
+    let is_same = |one: &Step, other: &Step| match (one, other) {
+        (Step::WatchJobs { folder: old }, Step::WatchJobs { folder: new }) => {
+            old.rsplit(['/', '\\']).next() == new.rsplit(['/', '\\']).next()
+        }
+        _ => one == other,
+    };
     TakeoverDoc::unwatched(&library.engine.store).filter(move |warning| {
-        !gaps.values().flat_map(|gap| gap.reason.steps()).any(|told| warning.steps().any(|step| step == told))
+        !gaps
+            .values()
+            .flat_map(|gap| gap.reason.steps())
+            .any(|told| warning.steps().any(|step| is_same(step, told)))
     })
 }
 
@@ -57,25 +75,32 @@ fn inlet() -> Inlet {
     Inlet::Drive(folders::KEY.into())
 }
 
-/// The folders that were away. One that is protected now is struck off, so that its owner can stop watching it later. Blocks.
-fn unprotected(store: &Store) -> Result<Vec<FormerFolder>, StoreError> {
+/// The folders that were away, each with the path at which it is now. One that is protected now is struck off, so that its owner can
+/// stop watching it later. Blocks.
+fn unprotected(store: &Store) -> Result<Vec<(FormerFolder, Option<PathBuf>)>, StoreError> {
     let protected = WatchSettings::protected(store);
-    let is_protected = |one: &FormerFolder| protected.iter().any(|top| Path::new(&one.path).starts_with(top));
-    let (settled, open): (Vec<_>, Vec<_>) =
-        FormerFolder::all(store).into_iter().filter(|one| one.was_away).partition(is_protected);
+    let is_protected = |path: &Path| protected.iter().any(|top| path.starts_with(top));
+    let away = FormerFolder::all(store).into_iter().filter(|one| one.was_away).map(|one| {
+        let found = one.find(&mounted());
+        (one, found)
+    });
+    let (settled, open): (Vec<_>, Vec<_>) = away.partition(|(one, found)| {
+        is_protected(Path::new(&one.path)) || found.as_deref().is_some_and(is_protected)
+    });
     if !settled.is_empty() {
         change_document(store, folders::KEY, |all: &mut Vec<FormerFolder>| {
-            all.iter_mut().filter(|one| is_protected(one)).for_each(|one| one.was_away = false);
+            let is_settled = |one: &FormerFolder| settled.iter().any(|(other, _)| other.path == one.path);
+            all.iter_mut().filter(|one| is_settled(one)).for_each(|one| one.was_away = false);
         })?;
     }
     Ok(open)
 }
 
-fn advice(store: &Store, former: &FormerFolder) -> Notice {
+fn advice(store: &Store, former: &FormerFolder, path: &Path) -> Notice {
+    let folder = path.display().to_string();
     let step = match former.step() {
-        Step::WorkingFolder if working_folder(store).is_some() => {
-            Step::WatchJobs { folder: former.path.clone() }
-        }
+        Step::WorkingFolder if working_folder(store).is_some() => Step::WatchJobs { folder },
+        Step::WatchJobs { .. } => Step::WatchJobs { folder },
         step => step,
     };
     notice!(

@@ -142,7 +142,6 @@ impl Concern {
             | Cause::UnreadableSettings
             | Cause::Shards
             | Cause::Originals(_)
-            | Cause::DriveIsHere(_)
             | Cause::Backlog
             | Cause::BacklogElsewhere(_)
             | Cause::Uploads

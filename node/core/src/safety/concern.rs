@@ -93,8 +93,6 @@ pub enum Cause {
     Shards,
     /// The rule counts originals as a copy, and they are not one.
     Originals(OriginalsFault),
-    /// A shoot relies on this drive being at another place, but it is plugged into this computer.
-    DriveIsHere(VolumeId),
 
     // Work that the library does not have.
     /// Files that were handed to this computer.

@@ -37,8 +37,6 @@ pub struct Computer {
     pub history: History,
     /// Drives that came from another computer, and were not searched for unknown work yet.
     pub unread_drives: BTreeSet<VolumeId>,
-    /// Drives that count at another place, and are mounted on this computer.
-    pub visiting_drives: BTreeSet<VolumeId>,
     /// Bytes of unknown work in the buckets that this computer hosts, by their nodes. These figures are newer than the records.
     pub unknown_bucket_bytes: BTreeMap<NodeId, u64>,
     /// See [`Cause::OrphanedBucket`]. The records of such a bucket are void, so only the studio that removed its host knows of it.
@@ -64,7 +62,6 @@ impl Computer {
                 overdue_before_ms: 0,
             },
             unread_drives: BTreeSet::new(),
-            visiting_drives: BTreeSet::new(),
             unknown_bucket_bytes: BTreeMap::new(),
             has_orphaned_bucket: false,
             guests: Vec::new(),

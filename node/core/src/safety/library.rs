@@ -64,7 +64,6 @@ pub fn assess(node: &Node, evidence: &Evidence) -> Assessment {
         has_damaged_folder,
         history,
         unread_drives,
-        visiting_drives,
         unknown_bucket_bytes: _,
         has_orphaned_bucket: _,
         folders: _,
@@ -89,11 +88,7 @@ pub fn assess(node: &Node, evidence: &Evidence) -> Assessment {
     } else if of_shoots.is_none() {
         concerns.extend(history::concern(node, evidence));
     }
-    let reliance = reliance(node, evidence, &shoots);
-    let misplaced =
-        visiting_drives.iter().filter(|volume| reliance.iter().any(|one| one.covers(node, volume)));
-    concerns.extend(misplaced.map(|volume| Cause::DriveIsHere(*volume).is(Severity::AtRisk)));
-    Assessment { concerns: worst_first(concerns), reliance, shoots }
+    Assessment { concerns: worst_first(concerns), reliance: reliance(node, evidence, &shoots), shoots }
 }
 
 /// The sort is stable, so the order of collection decides among concerns of one severity.

@@ -15,16 +15,6 @@ pub struct Reliance {
     pub until_ms: u64,
 }
 
-impl Reliance {
-    pub(super) fn covers(&self, node: &Node, volume: &VolumeId) -> bool {
-        match self.on {
-            Silent::Computer(host) => node.manifest().host_of(volume) == Some(host),
-            Silent::Drive(drive) => drive == *volume,
-            Silent::Folder(_) => false,
-        }
-    }
-}
-
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Silent {
     /// A computer that does not answer, with all its drives.
