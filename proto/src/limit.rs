@@ -90,6 +90,8 @@ pub const CUT_OFF_VAULTS: usize = 16;
 pub const NEIGHBOURS: usize = 64;
 /// Leaving volumes that a node record names as erasable.
 pub const ERASABLE_VOLUMES: usize = 64;
+/// Volumes of other nodes that a node record names as seen.
+pub const SIGHTINGS: usize = 64;
 /// Ids of the shoot that a studio has put first.
 pub const FIRST_SHOOT_IDS: usize = 64;
 /// Nodes that a shard request names as possible feeders.

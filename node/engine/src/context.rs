@@ -81,6 +81,8 @@ pub struct Engine {
     pub(crate) erasable: Mutex<Option<BTreeSet<VolumeId>>>,
     /// `None` until the library has counted. So long the node record keeps what it said before the start.
     pub(crate) studio_report: Mutex<Option<StudioReport>>,
+    /// See [`NodeInfo::sightings`](safelight_proto::record::NodeInfo::sightings). `None` while the recorded ones hold.
+    pub(crate) sightings: Mutex<Option<BTreeMap<VolumeId, u64>>>,
     pub(crate) alert_channels: AlertChannels,
     /// Set on the node of a bucket.
     pub(crate) tended: Option<Arc<Tended>>,

@@ -125,6 +125,7 @@ impl Running {
             doubts: Default::default(),
             confirmed: Default::default(),
             studio_report: None.into(),
+            sightings: None.into(),
             has_backlog: None.into(),
             erasable: loaded.reports_erasable.then(Default::default).into(),
             headroom: Default::default(),
@@ -150,6 +151,7 @@ impl Running {
         tasks.start(awake::KeepAwake::new(&engine));
         let _ = settings::tell_grace(&engine).await;
         tasks.start(drives::Drives::new(&engine));
+        tasks.start(drives::sightings::Sightings(Arc::clone(&engine)));
         Ok(Self { engine, tasks, ended, gives_way })
     }
 

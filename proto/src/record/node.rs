@@ -40,6 +40,8 @@ pub struct NodeInfo {
     pub neighbours: BTreeMap<NodeId, Neighbour>,
     /// Its leaving volumes whose drives hold no folder or guest that is still needed. `None` from earlier versions, buckets and guests.
     pub erasable: Option<BTreeSet<VolumeId>>,
+    /// Other nodes' volumes that it has found among its own mounts, and when: milliseconds since 1970.
+    pub sightings: BTreeMap<VolumeId, u64>,
 }
 
 /// A meeting with another member on a local network.
@@ -140,6 +142,11 @@ pub(super) fn to_schema(b: &NodeInfo) -> schema::Node {
         first: b.first.iter().map(|id| id.0.to_vec()).collect(),
         cut_off: b.cut_off.iter().map(cut_off).collect(),
         neighbours: b.neighbours.iter().map(neighbour_to_schema).collect(),
+        sightings: b
+            .sightings
+            .iter()
+            .map(|(id, at)| schema::Sighting { volume: id.0.to_vec(), at: *at })
+            .collect(),
         erasable: b
             .erasable
             .as_ref()
@@ -218,6 +225,12 @@ pub(super) fn from_schema(b: schema::Node) -> Result<NodeInfo> {
             .collect(),
         cut_off: b.cut_off.into_iter().filter_map(cut_off_from_schema).take(limit::CUT_OFF_VAULTS).collect(),
         neighbours: b.neighbours.iter().filter_map(neighbour_from_schema).take(limit::NEIGHBOURS).collect(),
+        sightings: b
+            .sightings
+            .iter()
+            .filter_map(|seen| Some((VolumeId::from_slice(&seen.volume).ok()?, seen.at)))
+            .take(limit::SIGHTINGS)
+            .collect(),
         erasable: b.erasable.map(|all| {
             let valid = all.volumes.iter().filter_map(|id| VolumeId::from_slice(id).ok());
             valid.take(limit::ERASABLE_VOLUMES).collect()

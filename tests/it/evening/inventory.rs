@@ -83,3 +83,30 @@ fn a_leaving_drive_that_is_unplugged_with_needed_originals_stays_listed_and_is_n
     });
     assert_eq!(status["verdict"], "at-risk", "{status:#}");
 }
+
+#[test]
+fn a_drive_that_another_studio_uses_too_is_not_retired() {
+    let mut cluster = Cluster::easily_safe();
+    let drive = cluster.place("T7");
+    let Some(_plugged) = Plugged::at(&drive, &cluster.place("image"), "ext4") else { return };
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    let [own, theirs] = ["desk", "laptop"].map(|name| drive.join(name));
+    cluster.ask("laptop", &words!["volume", "add", format!("{},media=usb", theirs.display())]).done();
+    cluster.ask("studio", &words!["volume", "add", format!("{},media=usb", own.display())]).done();
+    cluster.until("studio", "all drives are known", |status| column(&status["volumes"], "id").len() == 4);
+    cluster.ask("studio", &words!["volume", "retire", own]).done();
+    let status = cluster
+        .until("studio", "it names the other backup", |status| warns(status, "the same drive also holds"));
+    assert!(!has_retired_drive(&status), "{status:#}");
+
+    one(&drive, "Jobs/1.CR3", 1, 1000);
+    cluster.stop("laptop");
+    cluster.until("studio", "it waits for the laptop", |status| warns(status, "laptop may have work there"));
+    cluster.start("laptop");
+    cluster.introduce("laptop", "studio");
+    cluster.ask("laptop", &words!["volume", "retire", theirs]).done();
+    cluster.until("studio", "both may go", |status| {
+        column(&status["volumes"], "state").iter().filter(|state| *state == "retired").count() == 2
+    });
+}

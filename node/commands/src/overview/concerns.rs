@@ -138,6 +138,8 @@ fn document(concern: &Concern) -> ConcernDoc {
         | Cause::HoldsOriginals { .. }
         | Cause::HoldsUnstoredWork { .. }
         | Cause::HoldsGuest { .. }
+        | Cause::HoldsOtherVolume { .. }
+        | Cause::MayHoldWorkOf { .. }
         | Cause::InventoryUnknown(_)
         | Cause::LeaverUnconfirmed
         | Cause::HostsGuests

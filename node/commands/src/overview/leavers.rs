@@ -107,6 +107,20 @@ fn explain(node: &Node, local: &Local, gathered: &Gathered, refusal: &Refusal) -
             plain(&gathered.guest_names[guest]),
             Step::Guests
         )),
+        Cause::HoldsOtherVolume { volume, other } => Some(notice!(
+            "kept-for-other-computer",
+            "{} is still needed: the same drive also holds {}. Do not erase it until you have retired that, too: {}",
+            name(volume),
+            name(other),
+            Step::Volumes
+        )),
+        Cause::MayHoldWorkOf { volume, studio } => Some(notice!(
+            "kept-for-other-computer",
+            "{} may still be needed: it has other files on it, and {} may have work there that is not backed up. Do not \
+             erase it yet. Turn that computer on, and see to its warnings",
+            name(volume),
+            public(&node.name_of(&studio))
+        )),
         Cause::InventoryUnknown(volume) if is_emptied => Some(notice!(
             "kept-by-host",
             "{} may still be needed for a folder or a guest on the same drive. Do not erase it yet. If this stays, look on \

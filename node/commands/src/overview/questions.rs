@@ -115,7 +115,24 @@ pub(crate) fn warnings(node: &Node, verdict: Verdict) -> Vec<Notice> {
             warnings.push(reminder);
         }
     }
+    if verdict >= Verdict::AtRisk {
+        warnings.extend(sighted_drives(node));
+    }
     warnings
+}
+
+fn sighted_drives(node: &Node) -> impl Iterator<Item = Notice> {
+    node.manifest().each_volume().filter_map(|(host, info)| {
+        let studio = *node.sighted_on(host, info).first().filter(|_| node.volume_counts(&info.volume))?;
+        Some(notice!(
+            "drive-seen-elsewhere",
+            "{} was plugged into {}, so one fire there could take it. Plug it into {} again, or add it where it is now: {}",
+            public(&node.drive_name(&info.volume)),
+            public(&node.name_of(&studio)),
+            public(&node.name_of(&host)),
+            Step::AddVolume
+        ))
+    })
 }
 
 /// The name of a computer, or its id where the name is ambiguous.

@@ -11,6 +11,7 @@ use safelight_library::originals::evidence::Folders;
 use safelight_library::store::with_store;
 use safelight_store::Store;
 
+use super::shared_drives::shared_drives;
 use crate::app::App;
 use crate::guests::document::GuestsDoc;
 use crate::guests::evidence::guests_as_evidence;
@@ -57,6 +58,7 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
         unknown_bucket_bytes: buckets.unknown_bytes(),
         has_orphaned_bucket: !orphaned_buckets.is_empty(),
         guests: guests_as_evidence(engine, &app.hosting, &guests).await?,
+        shared_drives: shared_drives(engine, &folders.paths).await?,
     };
     Ok(Gathered {
         computer,

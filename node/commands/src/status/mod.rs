@@ -1,6 +1,7 @@
 //! `status`: whether the library is safe, and what to do if not.
 
 mod evidence;
+mod shared_drives;
 
 use std::sync::Arc;
 

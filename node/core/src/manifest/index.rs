@@ -106,6 +106,11 @@ impl Manifest {
         self.volume_records(volume).max_by_key(|entry| entry.rank()).map(|entry| entry.author)
     }
 
+    /// The latest time at which the host of `volume` is known to have had it, milliseconds since 1970.
+    pub(crate) fn last_had(&self, volume: VolumeId) -> u64 {
+        self.volume_records(volume).map(had_it_at).max().unwrap_or(0)
+    }
+
     fn volume_records(&self, volume: VolumeId) -> impl Iterator<Item = &Entry> {
         self.range(Key::Volume(volume, LOW_NODE)..=Key::Volume(volume, HIGH_NODE)).map(|(_, entry)| entry)
     }
@@ -113,12 +118,6 @@ impl Manifest {
     /// Recomputes the host of a volume: the node that had it last. Missing a drive is no claim to it, or a laptop that wakes up
     /// without one would take it back from the computer, and the place, where it has been since.
     fn note_host(&mut self, volume: VolumeId) {
-        let had_it_at = |entry: &Entry| match &entry.body {
-            Body::Volume(info) if info.absent != 0 && info.last_seen != 0 => {
-                info.last_seen.min(entry.hlc.millis())
-            }
-            _ => entry.hlc.millis(),
-        };
         match self
             .volume_records(volume)
             .max_by_key(|entry| (had_it_at(entry), entry.rank()))
@@ -155,6 +154,16 @@ impl Manifest {
                 _ => None,
             }
         })
+    }
+}
+
+/// The time at which the author of a volume's record had the drive, milliseconds since 1970.
+fn had_it_at(entry: &Entry) -> u64 {
+    match &entry.body {
+        Body::Volume(info) if info.absent != 0 && info.last_seen != 0 => {
+            info.last_seen.min(entry.hlc.millis())
+        }
+        _ => entry.hlc.millis(),
     }
 }
 

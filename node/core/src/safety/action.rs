@@ -171,6 +171,8 @@ impl Concern {
             | Cause::HoldsOriginals { .. }
             | Cause::HoldsUnstoredWork { .. }
             | Cause::HoldsGuest { .. }
+            | Cause::HoldsOtherVolume { .. }
+            | Cause::MayHoldWorkOf { .. }
             | Cause::InventoryUnknown(_)
             | Cause::LeaverUnconfirmed
             | Cause::HostsGuests

@@ -164,6 +164,16 @@ pub enum Cause {
         volume: VolumeId,
         guest: usize,
     },
+    /// The volume's drive also holds a volume of another computer.
+    HoldsOtherVolume {
+        volume: VolumeId,
+        other: VolumeId,
+    },
+    /// The volume's drive holds files that this computer does not protect, and they may be unstored work of that studio.
+    MayHoldWorkOf {
+        volume: VolumeId,
+        studio: NodeId,
+    },
     /// The volume is on another computer, which has not confirmed that its drive holds nothing else that is needed.
     InventoryUnknown(VolumeId),
     /// The computer has not confirmed that the library has all of its files.

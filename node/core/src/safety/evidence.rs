@@ -42,6 +42,8 @@ pub struct Computer {
     /// See [`Cause::OrphanedBucket`]. The records of such a bucket are void, so only the studio that removed its host knows of it.
     pub has_orphaned_bucket: bool,
     pub guests: Vec<Guest>,
+    /// The external drives of this studio's leaving volumes. Another computer may have used them, too.
+    pub shared_drives: BTreeMap<VolumeId, SharedDrive>,
 }
 
 impl Computer {
@@ -65,6 +67,7 @@ impl Computer {
             unknown_bucket_bytes: BTreeMap::new(),
             has_orphaned_bucket: false,
             guests: Vec::new(),
+            shared_drives: BTreeMap::new(),
         }
     }
 }
@@ -157,6 +160,15 @@ pub enum FolderState {
     },
     /// Deleted, moved, or on a drive that was replaced.
     Gone,
+}
+
+/// The contents of a drive that this computer does not look after.
+#[derive(Debug, Clone)]
+pub struct SharedDrive {
+    /// The volumes of other computers.
+    pub volumes: BTreeSet<VolumeId>,
+    /// There are files outside of all volumes and protected folders, or the drive could not be listed.
+    pub has_other_files: bool,
 }
 
 /// Another library that this computer keeps shards for.

@@ -1,14 +1,14 @@
 //! Whether a drive may be erased, or a computer wiped: nothing in its inventory may be needed.
 //!
-//! The inventory of a drive is its shards, the originals and unstored files in its folders, and its guests' shards. A computer's
-//! inventory adds its backlog and the buckets that it hosts.
+//! The inventory of a drive is its shards, the originals and unstored files in its folders, its guests' shards, and what other
+//! computers keep on it. A computer's inventory adds its backlog and the buckets that it hosts.
 
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::Leaver;
 
 use super::concern::{Cause, Concern, Severity};
-use super::evidence::{Evidence, Location, Shoot};
-use super::library::assess;
+use super::evidence::{Evidence, Location, SharedDrive, Shoot};
+use super::library::{assess, studios_with_open_work};
 use super::originals::OriginalsJudge;
 use crate::node::Node;
 use crate::place::Topology;
@@ -103,8 +103,30 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
             causes.push(Cause::HoldsGuest { volume, guest });
         }
     }
+    causes.extend(
+        computer
+            .shared_drives
+            .get(&volume)
+            .into_iter()
+            .flat_map(|drive| of_other_computers(node, volume, drive)),
+    );
     if causes.is_empty() && stands_in_for_originals(node, evidence, staying, volume) {
         causes.push(Cause::StandsInForOriginals(volume));
+    }
+    causes
+}
+
+/// One drive can go between two computers, each with a backup folder or photos on it.
+fn of_other_computers(node: &Node, volume: VolumeId, drive: &SharedDrive) -> Vec<Cause> {
+    let is_in_use = |other: &&VolumeId| {
+        node.manifest().host_of(other).is_some_and(|host| host != node.id() && node.counts(&host))
+            && !node.is_given_up(other)
+            && (!node.is_leaving(other) || node.is_missed(other))
+    };
+    let others = drive.volumes.iter().filter(is_in_use);
+    let mut causes = Vec::from_iter(others.map(|other| Cause::HoldsOtherVolume { volume, other: *other }));
+    if drive.has_other_files {
+        causes.extend(studios_with_open_work(node).map(|studio| Cause::MayHoldWorkOf { volume, studio }));
     }
     causes
 }

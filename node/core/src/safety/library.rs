@@ -68,6 +68,7 @@ pub fn assess(node: &Node, evidence: &Evidence) -> Assessment {
         has_orphaned_bucket: _,
         folders: _,
         guests: _,
+        shared_drives: _,
     } = evidence.computer;
     let shoots = assess_shoots(node, evidence);
     let of_shoots = shoots.iter().filter_map(ShootAssessment::concern).max_by_key(|worst| worst.severity);
@@ -146,6 +147,15 @@ fn backlogs_elsewhere(node: &Node) -> impl Iterator<Item = Concern> {
         let backlog = &node.manifest().node(&id)?.backlog;
         let files = Unstored { files: backlog.files, under_way: backlog.under_way };
         unstored(Cause::BacklogElsewhere(id), files).filter(|_| !has_left(node, &id))
+    })
+}
+
+/// The other studios that report unstored files, or are silent and cannot report any.
+pub(super) fn studios_with_open_work(node: &Node) -> impl Iterator<Item = NodeId> {
+    let others = node.manifest().members().iter().map(|(id, _)| *id).filter(|id| *id != node.id());
+    others.filter(|id| {
+        let has_backlog = node.manifest().node(id).is_some_and(|info| info.backlog.files > 0);
+        node.is_studio(id) && (has_backlog || !node.is_near(id)) && !has_left(node, id)
     })
 }
 

@@ -22,7 +22,7 @@ pub use self::card::{Card, Intake, card_rolls};
 pub use self::concern::{Assessed, Cause, Concern, Severity, Verdict};
 pub use self::evidence::{
     Computer, DriveCheck, Evidence, Folder, FolderState, Guest, Health, History, Location, Originals, Shards,
-    Shoot, Unstored,
+    SharedDrive, Shoot, Unstored,
 };
 pub use self::history::find_pages;
 pub use self::inventory::Succession;

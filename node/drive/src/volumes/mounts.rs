@@ -1,6 +1,6 @@
 //! Search for a volume in the system's usual mount points.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
@@ -41,20 +41,25 @@ pub fn find_on(drive: &Path, volume: VolumeId, home: &Path) -> Option<PathBuf> {
         .find(|folder| matches!(Marker::read(folder), Ok(Some(marker)) if marker.volume == volume))
 }
 
-/// Lists the volumes that lie at the top of a drive in a usual place, or one folder below. Reads only markers. Blocks.
-pub fn mounted_volumes() -> BTreeMap<VolumeId, PathBuf> {
+/// Lists the volumes on the drives in the usual places. Reads only markers. Blocks.
+pub fn mounted_volumes() -> BTreeSet<VolumeId> {
     let mut places = mount_folders();
-    let mut volumes = BTreeMap::new();
+    let mut volumes = BTreeSet::new();
     while let Some((place, depth)) = places.pop() {
         if is_mount(&place) {
-            let folders = subfolders(&place).chain([place.clone()]);
-            volumes.extend(folders.filter_map(|folder| Some((Marker::read(&folder).ok()??.volume, folder))));
+            volumes.extend(volumes_on(&place).into_keys());
         }
         if depth > 0 {
             places.extend(subfolders(&place).map(|folder| (folder, depth - 1)));
         }
     }
     volumes
+}
+
+/// The volumes at the top of `drive`, or one folder below. Blocks.
+pub fn volumes_on(drive: &Path) -> BTreeMap<VolumeId, PathBuf> {
+    let folders = subfolders(drive).chain([drive.to_owned()]);
+    folders.filter_map(|folder| Some((Marker::read(&folder).ok()??.volume, folder))).collect()
 }
 
 fn subfolders(place: &Path) -> impl Iterator<Item = PathBuf> + use<> {

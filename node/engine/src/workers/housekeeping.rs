@@ -50,6 +50,8 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
     let may_have_backlog = may_have_backlog(engine).await?;
     let erasable = engine.erasable.lock().clone();
     let StudioReport { backlog, predecessors } = studio_report(engine).await?;
+    let recorded = engine.core.ask(|node| Some(node.manifest().node(&node.id())?.sightings.clone())).await?;
+    let sightings = engine.sightings.lock().clone().or(recorded).unwrap_or_default();
     let gate = engine.tended.is_none().then_some(&engine.gate);
     let info = NodeInfo {
         name: engine.name.clone(),
@@ -58,6 +60,7 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
         phrase_checked,
         may_have_backlog,
         erasable,
+        sightings,
         backlog,
         predecessors,
         first: settings::first_shoot(&engine.store),

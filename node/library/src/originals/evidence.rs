@@ -166,7 +166,7 @@ impl Folders {
             Fault::SharesDrive if self.evidence[folder].location.device.contains('?') => (
                 "Safelight cannot tell whether its originals and a backup of them are on different drives".into(),
                 notice!(
-                    "if your backup drive does not hold {}, give it a name: add it again with `,drive=NAME` after its path",
+                    "add a further backup drive or place, so that your backups meet the rule without the originals in {}",
                     path
                 )
                 .offering(Step::AddVolume),

@@ -6,7 +6,7 @@ use super::retiring::replaced;
 use super::*;
 use crate::safety::{
     self, Action, Assessment, Card, Cause, Computer, DriveCheck, Evidence, Fault, Folder, FolderState, Guest,
-    Health, Location, Originals, Release, Shards, Shoot, Silent, Succession, Unstored, Verdict,
+    Health, Location, Originals, Release, Shards, SharedDrive, Shoot, Silent, Succession, Unstored, Verdict,
 };
 
 const HEALTHY: Health = Health { has_stopped_worker: false, cannot_write: false };
@@ -297,16 +297,47 @@ fn originals_on_a_retired_drive_keep_it_in_use_and_stop_counting_when_it_leaves(
 }
 
 #[test]
-fn a_silent_drive_is_not_relied_on_at_its_place_while_it_is_plugged_in_here() {
+fn a_drive_that_a_studio_has_seen_counts_there_too_until_its_own_computer_has_it_again() {
     let (mut world, _) = safe_library();
-    let mut scene = Scene::new();
-    scene.computer.visiting_drives.insert(volume(3));
-    assert!(scene.assess(&world).verdict().is_safe(), "its own computer has it, so this is a copy");
+    let also_at =
+        |world: &World, node| world.node(node).topology().volume(volume(3)).expect("trusted").also_at.len();
     world.part_from_all(2);
     world.pass(HOUR);
-    let assessment = scene.assess(&world);
-    assert_eq!(assessment.concerns()[0].cause, Cause::DriveIsHere(volume(3)));
-    assert_eq!(assessment.verdict(), Verdict::AtRisk);
+    let sightings = [(volume(3), world.clocks(1).wall)].into();
+    world.tell(
+        1,
+        Event::Say(vec![Body::from(NodeInfo { name: "studio".into(), sightings, ..NodeInfo::default() })]),
+    );
+    world.pass(10_000);
+    assert_eq!([also_at(&world, 1), also_at(&world, 3)], [1, 1]);
+
+    world.meet_all(2);
+    world.pass(60_000);
+    assert_eq!(also_at(&world, 1), 0, "the drive answers, so the studio saw a copy, or it has gone back");
+    world.tell(2, Event::Say(vec![volume_info(3, Media::Nas)]));
+    world.pass(10_000);
+    world.part_from_all(2);
+    world.pass(HOUR);
+    assert_eq!([also_at(&world, 1), also_at(&world, 3)], [0, 0]);
+}
+
+#[test]
+fn a_drive_with_the_backup_folder_of_another_computer_is_not_erased() {
+    let world = replaced(Leaver::Volume(volume(3)));
+    let mut scene = Scene::new();
+    scene
+        .computer
+        .shared_drives
+        .insert(volume(3), SharedDrive { volumes: BTreeSet::new(), has_other_files: true });
+    assert_eq!(scene.blocks_erasing(&world, volume(3)), [], "there is no other studio");
+    scene
+        .computer
+        .shared_drives
+        .insert(volume(3), SharedDrive { volumes: [volume(4)].into(), has_other_files: false });
+    assert_eq!(
+        scene.blocks_erasing(&world, volume(3)),
+        [Cause::HoldsOtherVolume { volume: volume(3), other: volume(4) }]
+    );
 }
 
 #[test]

@@ -29,6 +29,7 @@ pub(crate) mod repairs;
 mod replacement;
 mod retirement;
 pub(crate) mod rolls;
+mod sightings;
 pub(crate) mod supply;
 pub(crate) mod survey;
 pub(crate) mod verdict;

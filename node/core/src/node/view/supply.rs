@@ -66,7 +66,9 @@ impl Viewpoint<'_> {
     /// The sites besides its own that `volume` would be lost with.
     pub fn also_at(&self, volume: &VolumeId) -> BTreeSet<Site> {
         let visited = self.visited.get_or_init(|| self.state.visited_sites());
-        let of_visitor = self.state.manifest().volume(volume).filter(|(host, _)| visited.contains_key(host));
+        let of_visitor = self.state.manifest().volume(volume).filter(|(host, info)| {
+            visited.contains_key(host) || !self.state.sighted_on(*host, info).is_empty()
+        });
         let view = of_visitor.and_then(|(host, info)| self.state.volume_view(host, info, visited));
         view.map(|view| view.also_at).unwrap_or_default()
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::{BucketInfo, Grace, Leaver, Roll, VolumeInfo};
-use safelight_proto::vocabulary::{Media, Role, Site};
+use safelight_proto::vocabulary::{Role, Site};
 
 use crate::node::facts::pool::{Inputs, Pool, VolumeStatus};
 use crate::node::state::State;
@@ -73,26 +73,12 @@ impl State {
         self.manifest().volume(volume).is_some_and(|(host, info)| {
             if host == self.id() {
                 // Versions before 0.9 go by the latest record, even if that only says that its node misses the drive.
-                return self.manifest().last_to_report(*volume) != Some(host);
+                return self.manifest().last_to_report(*volume) != Some(host)
+                    || self.has_outdated_sighting(volume);
             }
             let outranks = self.am_studio() && !self.is_studio(&host);
             info.absent != 0 || !self.is_near(&host) || outranks
         })
-    }
-
-    /// The silent drives of other computers that count at another place than this one, and that can be carried here.
-    pub fn drives_expected_elsewhere(&self) -> BTreeSet<VolumeId> {
-        let manifest = self.manifest();
-        let here = manifest.stands_at(&self.id());
-        let expected = manifest.each_volume().filter(|(host, info)| {
-            *host != self.id()
-                && !matches!(info.media, Media::Nas | Media::Cloud)
-                && !info.trust_declared
-                && !self.answers(&info.volume)
-                && manifest.site_of(info, host) != here
-                && self.shards_count(host, info)
-        });
-        expected.map(|(_, info)| info.volume).collect()
     }
 
     /// Whether `volume` is to be emptied, by itself or with its node.
@@ -181,13 +167,18 @@ impl State {
         let takes = self.takes(&info.volume) && info.absent == 0;
         // Then it does not share its host's fate. Only a studio's word tells that it does travel.
         let travels = info.absent != 0 && info.site.is_some() && member.role == Role::Studio;
+        let mut also_at = visited.get(&host).filter(|_| !travels).cloned().unwrap_or_default();
+        for studio in self.sighted_on(host, info) {
+            also_at.extend(self.manifest().stands_at(&studio));
+            also_at.extend(visited.get(&studio).into_iter().flatten().cloned());
+        }
         Some(VolumeView {
             id: info.volume,
             name: self.name_of(&host),
             node: host,
             role: member.role,
             site: self.manifest().site_of(info, &host)?,
-            also_at: visited.get(&host).filter(|_| !travels).cloned().unwrap_or_default(),
+            also_at,
             media: info.media,
             free: if takes { free_on(info) } else { 0 },
             used: if takes { info.capacity.saturating_sub(free_on(info)) } else { 0 },

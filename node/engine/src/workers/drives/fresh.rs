@@ -151,10 +151,11 @@ pub(crate) async fn report(engine: &Arc<Engine>, depth: Depth) -> Result<Vec<Rec
         if depth == Depth::Files && (!has_ended || volumes.iter().any(is_outdated)) {
             return Err(Doubt::Late);
         }
-        Ok(volumes
-            .iter()
-            .filter_map(|id| Some(node.manifest().get(&Key::Volume(*id, node.id()))?.id))
-            .collect())
+        // The node record has the sightings of other computers' drives.
+        let has_sightings = node.manifest().node(&node.id()).is_some_and(|info| !info.sightings.is_empty());
+        let keys = volumes.iter().map(|id| Key::Volume(*id, node.id()));
+        let keys = keys.chain(has_sightings.then_some(Key::Node(node.id())));
+        Ok(keys.filter_map(|key| Some(node.manifest().get(&key)?.id)).collect())
     });
     asked.await.unwrap_or(Err(Doubt::Late))
 }
@@ -165,7 +166,8 @@ async fn own_drives(engine: &Arc<Engine>, need: Need, timeout: Duration) -> bool
         let check = Box::pin(check(Arc::clone(engine), volume.id(), need.depth()));
         need.run(engine, Target::Drive(volume.id(), need.depth()), timeout, check)
     });
-    !join_all(checks).await.contains(&false)
+    let (have_ended, _) = join(join_all(checks), super::sightings::update(engine)).await;
+    !have_ended.contains(&false)
 }
 
 /// A volume that has lost files is closed, so it counts for no card. Its next check opens it, and corrects the ledger.

@@ -11,6 +11,7 @@ mod fresh;
 mod listing;
 mod open;
 pub mod origin;
+pub(crate) mod sightings;
 pub mod strays;
 mod tell;
 
@@ -44,8 +45,6 @@ pub(crate) use self::tell::publish;
 const ANSWERS: Duration = Duration::from_secs(3);
 /// It waits so long for those that answer, and have to be read through.
 const OPENS: Duration = Duration::from_secs(60);
-/// A share that hangs must not hold up `status`.
-const VISITOR_SEARCH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Opens the volumes of a node that starts.
 pub async fn start(engine: &Arc<Engine>, volumes: BTreeMap<VolumeId, PathBuf>) {
@@ -158,18 +157,6 @@ impl Worker for DriveCheck {
     fn pause(_cost: Duration) -> Duration {
         timing().drive_check.active
     }
-}
-
-/// Finds the drives that count at another place, and are mounted on this computer.
-pub async fn visiting_drives(engine: &Engine) -> Result<BTreeMap<VolumeId, PathBuf>, Stopped> {
-    let expected = engine.core.ask(|node| node.drives_expected_elsewhere()).await?;
-    if expected.is_empty() {
-        return Ok(BTreeMap::new());
-    }
-    let search = timeout(VISITOR_SEARCH_TIMEOUT, engine.volumes.mounts.ask(mounts::mounted_volumes));
-    let mut found = search.await.ok().flatten().unwrap_or_default();
-    found.retain(|id, _| expected.contains(id));
-    Ok(found)
 }
 
 /// One look at every volume, side by side.

@@ -1,0 +1,63 @@
+//! Lists what else lies on the external drive of a leaving volume. Another computer may have used the same drive.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use safelight_common::Failure;
+use safelight_common::clutter::is_clutter;
+use safelight_core::safety::SharedDrive;
+use safelight_drive::volumes::mounts::{drive_of, volumes_on};
+use safelight_engine::Engine;
+use safelight_platform::path::real;
+use safelight_proto::id::VolumeId;
+use safelight_proto::record::Leaver;
+use safelight_proto::vocabulary::Media;
+
+/// Folders that file systems, or Safelight itself, put at the top of a drive.
+const NOT_THE_OWNERS: [&str; 3] = ["lost+found", "$RECYCLE.BIN", "safelight"];
+
+/// `protected` are this computer's working and watched folders.
+pub async fn shared_drives(
+    engine: &Engine,
+    protected: &[PathBuf],
+) -> Result<BTreeMap<VolumeId, SharedDrive>, Failure> {
+    let mut open = engine.volumes.open();
+    open.retain(|volume| {
+        engine.has_reading_key() && ![Media::Nas, Media::Cloud].contains(&volume.marker().media)
+    });
+    let mut all = BTreeMap::new();
+    for volume in open {
+        let id = volume.id();
+        if !engine.core.ask(move |node| node.manifest().is_retired(&Leaver::Volume(id))).await? {
+            continue;
+        }
+        let system_drive = engine.home.mount().to_owned();
+        let protected = protected.to_vec();
+        let listed = engine.volumes.ask(&id, move || {
+            let folder = real(volume.dir());
+            let drive = drive_of(&folder);
+            (drive != system_drive && drive != Path::new("/")).then(|| list(drive, &folder, &protected))
+        });
+        let unknown = SharedDrive { volumes: BTreeSet::new(), has_other_files: true };
+        all.extend(listed.await.unwrap_or(Some(unknown)).map(|drive| (id, drive)));
+    }
+    Ok(all)
+}
+
+/// Looks only at the top of the drive. Blocks.
+fn list(drive: &Path, own_volume: &Path, protected: &[PathBuf]) -> SharedDrive {
+    let volumes = volumes_on(drive);
+    let is_accounted_for = |path: &Path| {
+        let name = path.file_name().unwrap_or_default();
+        is_clutter(name)
+            || name.as_encoded_bytes().starts_with(b".")
+            || NOT_THE_OWNERS.iter().any(|known| name == *known)
+            || own_volume.starts_with(path)
+            || volumes.values().any(|folder| folder == path)
+            || protected.iter().any(|top| path.starts_with(top))
+    };
+    let has_other_files = !drive.read_dir().is_ok_and(|mut entries| {
+        entries.all(|entry| entry.is_ok_and(|entry| is_accounted_for(&entry.path())))
+    });
+    SharedDrive { volumes: volumes.into_keys().collect(), has_other_files }
+}

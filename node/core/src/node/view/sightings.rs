@@ -1,0 +1,65 @@
+//! Observed places of drives. A silent drive counts where its own computer stands, or where it is meant to be kept. If a studio
+//! finds it among its own mounts, it also counts as lost with that studio, until its own computer has it again.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use safelight_proto::id::{NodeId, VolumeId};
+use safelight_proto::limit;
+use safelight_proto::record::VolumeInfo;
+use safelight_proto::vocabulary::Media;
+
+use crate::node::state::State;
+
+impl State {
+    /// The studios that have seen this volume of `host` since `host` last had it. Empty while it answers.
+    pub fn sighted_on(&self, host: NodeId, info: &VolumeInfo) -> Vec<NodeId> {
+        if info.absent == 0 && self.is_near(&host) {
+            return Vec::new();
+        }
+        self.sightings_of(&info.volume).map(|(studio, _)| studio).collect()
+    }
+
+    /// The silent drives that this studio should look for: they count at another place, and can be carried here.
+    pub fn drives_expected_elsewhere(&self) -> BTreeSet<VolumeId> {
+        if !self.am_studio() {
+            return BTreeSet::new();
+        }
+        let manifest = self.manifest();
+        let here = manifest.stands_at(&self.id());
+        let expected = manifest.each_volume().filter(|(host, info)| {
+            *host != self.id()
+                && !matches!(info.media, Media::Nas | Media::Cloud)
+                && !info.trust_declared
+                && !self.answers(&info.volume)
+                && manifest.site_of(info, host) != here
+                && self.volume_counts(&info.volume)
+        });
+        expected.map(|(_, info)| info.volume).collect()
+    }
+
+    /// The sightings that this studio should publish: those that still hold, and new ones of the `mounted` volumes.
+    pub fn current_sightings(&self, mounted: &BTreeSet<VolumeId>) -> BTreeMap<VolumeId, u64> {
+        let manifest = self.manifest();
+        let mut all = manifest.node(&self.id()).map(|info| info.sightings.clone()).unwrap_or_default();
+        all.retain(|volume, at| *at > manifest.last_had(*volume) && !self.answers(volume));
+        for volume in mounted.intersection(&self.drives_expected_elsewhere()) {
+            // The host's clock may be ahead of this one.
+            all.entry(*volume).or_insert(self.now().wall.max(manifest.last_had(*volume) + 1));
+        }
+        all.into_iter().take(limit::SIGHTINGS).collect()
+    }
+
+    /// Whether a new record of `volume` would void a sighting. The studio that made it may be off while the drive is back.
+    pub(super) fn has_outdated_sighting(&self, volume: &VolumeId) -> bool {
+        self.sightings_of(volume).any(|(_, at)| at < self.now().wall)
+    }
+
+    fn sightings_of(&self, volume: &VolumeId) -> impl Iterator<Item = (NodeId, u64)> {
+        let manifest = self.manifest();
+        let all = manifest
+            .members()
+            .iter()
+            .filter_map(|(id, _)| Some((*id, *manifest.node(id)?.sightings.get(volume)?)));
+        all.filter(|(id, at)| self.is_studio(id) && *at > manifest.last_had(*volume))
+    }
+}
