@@ -103,13 +103,9 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
             causes.push(Cause::HoldsGuest { volume, guest });
         }
     }
-    causes.extend(
-        computer
-            .shared_drives
-            .get(&volume)
-            .into_iter()
-            .flat_map(|drive| of_other_computers(node, volume, drive)),
-    );
+    if let Some(drive) = computer.shared_drives.get(&volume) {
+        causes.extend(of_other_computers(node, volume, drive));
+    }
     if causes.is_empty() && stands_in_for_originals(node, evidence, staying, volume) {
         causes.push(Cause::StandsInForOriginals(volume));
     }
@@ -119,7 +115,9 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
 /// One drive can go between two computers, each with a backup folder or photos on it.
 fn of_other_computers(node: &Node, volume: VolumeId, drive: &SharedDrive) -> Vec<Cause> {
     let is_in_use = |other: &&VolumeId| {
-        node.manifest().host_of(other).is_some_and(|host| host != node.id() && node.counts(&host))
+        node.manifest()
+            .host_of(other)
+            .is_some_and(|host| host != node.id() && !node.manifest().is_lost(&host))
             && !node.is_given_up(other)
             && (!node.is_leaving(other) || node.is_missed(other))
     };

@@ -35,7 +35,10 @@ fn path_on_drive(place: &Place) -> Option<PathBuf> {
 /// Ends the gaps that the protected folder at `place` accounts for.
 pub async fn forget_within(backlog: &Arc<Backlog>, place: &Place) {
     let top = path_on_drive(place).unwrap_or_else(|| place.top.as_path().to_owned());
-    let is_within = |inlet: &Inlet| matches!(inlet, Inlet::Drive(name) if name.strip_prefix(PREFIX).is_some_and(|path| Path::new(path).starts_with(&top)));
+    let is_within = |inlet: &Inlet| {
+        let Inlet::Drive(name) = inlet else { return false };
+        name.strip_prefix(PREFIX).is_some_and(|path| Path::new(path).starts_with(&top))
+    };
     if backlog.inlets().iter().any(is_within) {
         backlog.close(is_within).await;
     }
