@@ -110,3 +110,20 @@ fn a_drive_that_another_studio_uses_too_is_not_retired() {
         column(&status["volumes"], "state").iter().filter(|state| *state == "retired").count() == 2
     });
 }
+
+#[test]
+fn a_drive_with_the_backup_of_an_unknown_library_is_not_retired() {
+    let cluster = Cluster::easily_safe();
+    let drive = cluster.place("Inherited");
+    let Some(_plugged) = Plugged::at(&drive, &cluster.place("image"), "ext4") else { return };
+    let [own, theirs] = ["Safelight backup", "Anna"].map(|name| drive.join(name));
+    let stranger = Cluster::easily_safe();
+    stranger.ask("studio", &words!["volume", "add", format!("{},media=usb", theirs.display())]).done();
+    drop(stranger);
+    cluster.ask("studio", &words!["volume", "add", format!("{},media=usb", own.display())]).done();
+    cluster.ask("studio", &words!["volume", "retire", own]).done();
+    let status = cluster.status("studio");
+    assert!(warns(&status, "the backup of another library") && !has_retired_drive(&status), "{status:#}");
+    std::fs::remove_dir_all(&theirs).expect("deleted");
+    cluster.until("studio", "it may go", has_retired_drive);
+}

@@ -107,6 +107,12 @@ fn explain(node: &Node, local: &Local, gathered: &Gathered, refusal: &Refusal) -
             plain(&gathered.guest_names[guest]),
             Step::Guests
         )),
+        Cause::HoldsOtherVolume { volume, other } if node.manifest().host_of(&other).is_none() => Some(notice!(
+            "kept-for-guest",
+            "{} may still be needed: the same drive also holds the backup of another library, perhaps a former guest's. Ask \
+             its owner before you erase it. Once that folder is deleted, the drive can be retired",
+            name(volume)
+        )),
         Cause::HoldsOtherVolume { volume, other } => Some(notice!(
             "kept-for-other-computer",
             "{} is still needed: the same drive also holds {}. Do not erase it until you have retired that, too: {}",

@@ -8,6 +8,7 @@ use safelight_common::clutter::is_clutter;
 use safelight_core::safety::SharedDrive;
 use safelight_drive::volumes::mounts::{drive_of, volumes_on};
 use safelight_engine::Engine;
+use safelight_engine::hosting::Hosting;
 use safelight_platform::path::real;
 use safelight_proto::id::VolumeId;
 use safelight_proto::record::Leaver;
@@ -19,6 +20,7 @@ const NOT_THE_OWNERS: [&str; 3] = ["lost+found", "$RECYCLE.BIN", "safelight"];
 /// `protected` are this computer's working and watched folders.
 pub async fn shared_drives(
     engine: &Engine,
+    hosting: &Hosting,
     protected: &[PathBuf],
 ) -> Result<BTreeMap<VolumeId, SharedDrive>, Failure> {
     let mut open = engine.volumes.open();
@@ -39,7 +41,12 @@ pub async fn shared_drives(
             (drive != system_drive && drive != Path::new("/")).then(|| list(drive, &folder, &protected))
         });
         let unknown = SharedDrive { volumes: BTreeSet::new(), has_other_files: true };
-        all.extend(listed.await.unwrap_or(Some(unknown)).map(|drive| (id, drive)));
+        let Some(mut drive) = listed.await.unwrap_or(Some(unknown)) else { continue };
+        // Guests are evidence of their own, which also knows whether they are still needed.
+        for guest in hosting.guests().into_values().flatten() {
+            drive.volumes.retain(|volume| !guest.volumes.ids().contains(volume));
+        }
+        all.insert(id, drive);
     }
     Ok(all)
 }

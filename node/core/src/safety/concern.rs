@@ -164,7 +164,7 @@ pub enum Cause {
         volume: VolumeId,
         guest: usize,
     },
-    /// The volume's drive also holds a volume of another computer.
+    /// The volume's drive also holds a volume of another computer, or of another library.
     HoldsOtherVolume {
         volume: VolumeId,
         other: VolumeId,

@@ -165,7 +165,7 @@ pub enum FolderState {
 /// The contents of a drive that this computer does not look after.
 #[derive(Debug, Clone)]
 pub struct SharedDrive {
-    /// The volumes of other computers.
+    /// The volumes on it, of any computer or library, except those of this computer's guests.
     pub volumes: BTreeSet<VolumeId>,
     /// There are files outside of all volumes and protected folders, or the drive could not be listed.
     pub has_other_files: bool,

@@ -112,12 +112,13 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
     causes
 }
 
-/// One drive can go between two computers, each with a backup folder or photos on it.
+/// One drive can go between two computers, each with a backup folder, a guest or photos on it.
 fn of_other_computers(node: &Node, volume: VolumeId, drive: &SharedDrive) -> Vec<Cause> {
     let is_in_use = |other: &&VolumeId| {
-        node.manifest()
-            .host_of(other)
-            .is_some_and(|host| host != node.id() && !node.manifest().is_lost(&host))
+        // Nothing here can tell whether another library still needs its volume.
+        let Some(host) = node.manifest().host_of(other) else { return true };
+        host != node.id()
+            && !node.manifest().is_lost(&host)
             && !node.is_given_up(other)
             && (!node.is_leaving(other) || node.is_missed(other))
     };

@@ -26,7 +26,8 @@ pub enum IngestError {
     )]
     NoDriveLeft { reason: String },
     #[error(
-        "every drive of this computer is being retired and takes nothing new; what was stored before stays stored"
+        "every drive of this computer is being retired and takes nothing new; what was stored before stays stored. Take these files \
+         in on another studio, or add a drive here to take the retirement back"
     )]
     DrivesRetired,
     #[error("no backup drive is plugged into this computer, so nothing new can be stored")]
