@@ -306,3 +306,20 @@ fn originals_that_count_are_on_their_drive_when_it_is_pulled() {
     let _back = Plugged::at(&back, &pulled, "ext4");
     assert_same(&tree(&drive.join("Jobs")), &back.join("Jobs"));
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn originals_that_were_deleted_do_not_count_again_when_their_drive_is_unplugged() {
+    let mut cluster = laptop();
+    let drive = cluster.place("Emptied");
+    let Some(plugged) = Plugged::at(&drive, &cluster.place("image"), "ext4") else { return };
+    protect(&cluster, &drive.join("Jobs"));
+    fs::remove_dir_all(drive.join("Jobs")).expect("deleted");
+    let is_gone = |status: &Value| status["shoots"].to_string().contains("originals is gone");
+    cluster.until("studio", "they are missed", is_gone);
+    cluster.stop("studio");
+    drop(plugged);
+    cluster.start("studio");
+    let status = cluster.until("studio", "they are still missed", is_gone);
+    assert_eq!(status["verdict"], "at-risk");
+}

@@ -13,6 +13,7 @@ use safelight_proto::vocabulary::Role;
 
 use super::evidence::Gathered;
 use super::local::Local;
+use super::moves::Moves;
 use super::volumes::{Erasure, drive_name};
 
 /// The decisions on all drives and computers that are leaving. Only those with a clearance are listed as retired.
@@ -23,7 +24,13 @@ pub struct Leavers {
 }
 
 impl Leavers {
-    pub fn decide(node: &Node, local: &Local, gathered: &Gathered, evidence: &Evidence) -> Self {
+    pub fn decide(
+        node: &Node,
+        local: &Local,
+        gathered: &Gathered,
+        evidence: &Evidence,
+        moves: &Moves,
+    ) -> Self {
         let health = evidence.computer.health;
         let mut all = Self { drives: BTreeMap::new(), wipeable: BTreeSet::new(), warnings: Vec::new() };
         for (_, info) in node.manifest().each_volume() {
@@ -45,9 +52,13 @@ impl Leavers {
         }
         let members = node.manifest().members().iter().map(|(id, _)| *id);
         for computer in members.filter(|id| node.condition(id) == Some(Condition::Retired)) {
-            match safety::clear(node, health, Action::WipeComputer { computer, evidence, succession: None }) {
+            // Only the handover tells the new computer of the old one's guests. The steps of the move explain that refusal.
+            let succession =
+                moves.finishing.iter().find(|(old, moved)| *old == computer && moved.old_has_guests);
+            let succession = succession.map(|(_, moved)| moved);
+            match safety::clear(node, health, Action::WipeComputer { computer, evidence, succession }) {
                 Ok(_) => _ = all.wipeable.insert(computer),
-                Err(refusal) if refusal.has(Cause::HostsGuests) => all.warnings.push(notice!(
+                Err(refusal) if succession.is_none() && refusal.has(Cause::HostsGuests) => all.warnings.push(notice!(
                     "kept-for-guest",
                     "This computer is still needed: it keeps backups for others. Do not wipe it until they have moved: {}",
                     Step::Guests

@@ -63,7 +63,7 @@ pub fn status(
 
     let evidence = board.evidence(names, &sight, &gathered.computer, &gathered.folders);
     let whole = safety::assess(node, &evidence);
-    let leavers = Leavers::decide(node, local, &gathered, &evidence);
+    let leavers = Leavers::decide(node, local, &gathered, &evidence, &extras.moves);
     let moving = moves::steps(node, &evidence, &extras.moves);
 
     let home = engine.home.look(gathered.computer.health.cannot_write);

@@ -4,7 +4,9 @@ use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 
 use safelight_common::Failure;
+use safelight_folders::tree::Edits;
 use safelight_folders::whereabouts::Sameness;
+use safelight_store::db::folders::Place;
 
 use super::error::WorkingError;
 use super::folder::Folder;
@@ -30,7 +32,8 @@ impl Folder {
     }
 
     pub fn away(&self) -> Result<Option<Away>, Failure> {
-        Ok(self.state()?.place.and_then(|place| {
+        let state = self.state()?;
+        Ok(state.place.filter(|_| !state.is_deleted).and_then(|place| {
             let absence = place::absence(&self.path, &place);
             matches!(absence, Absence::Unplugged | Absence::Unidentified)
                 .then_some(Away { seen_ms: place.seen_ms, is_identified: absence == Absence::Unplugged })
@@ -66,10 +69,26 @@ impl Folder {
         Ok(())
     }
 
+    /// Returns whether a drive is mounted that should have the folder. If it is the folder's own, that is remembered.
+    fn note_if_gone(&self, place: Option<&Place>) -> bool {
+        let Some(place) = place.filter(|place| place::absence(&self.path, place) == Absence::Gone) else {
+            return false;
+        };
+        // The drive may have been plugged in just after the folder was missed.
+        if place::is_drive_mounted(place)
+            && place::find_by_drive(place).is_none()
+            && let Err(error) =
+                self.store().change_folder(self.id, &Edits::new(), |state| state.is_deleted = true)
+        {
+            tracing::debug!(%error, "a deleted folder is written down at its next scan");
+        }
+        true
+    }
+
     /// Notes that the folder was not found, and returns the failure that says so.
     pub(super) fn gone(&self) -> Failure {
-        let place = self.state().ok().and_then(|state| state.place);
-        let is_gone = place.is_some_and(|place| place::absence(&self.path, &place) == Absence::Gone);
+        let is_gone =
+            self.state().is_ok_and(|state| state.is_deleted || self.note_if_gone(state.place.as_ref()));
         self.shared.is_gone.store(is_gone, Ordering::Relaxed);
         self.shared.is_here.store(false, Ordering::Relaxed);
         *self.shared.moved_to.lock() = None;

@@ -249,6 +249,7 @@ impl Folder {
                 state.displaced = before.filter(|_| !is_named);
             }
             state.pending_files = state.pending_files.max(has_returned.into());
+            state.is_deleted = false;
         };
         *self.shared.moved_to.lock() = Some(top).filter(|top| *top != real(&self.path));
         self.shared.needs_whole_scan.fetch_or(is_doubtful, Ordering::Relaxed);

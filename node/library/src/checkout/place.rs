@@ -195,6 +195,11 @@ fn has_card_at_its_letter(place: &Place) -> bool {
         && compare_drive(place, point) == Sameness::Different
 }
 
+/// Whether the folder's own drive is mounted, under any name.
+pub fn is_drive_mounted(place: &Place) -> bool {
+    drives(place).iter().any(|drive| recognize_drive(place, drive) == Sameness::Same)
+}
+
 /// Explains why the folder that was added as `path` was not found.
 pub fn absence(path: &Path, place: &Place) -> Absence {
     if place.is_share {
@@ -209,7 +214,7 @@ pub fn absence(path: &Path, place: &Place) -> Absence {
         && (place.top.as_path() == real(path)
             || has_lookalike
             || compare_drive(place, point) != Sameness::Different);
-    if is_replaced || drives(place).iter().any(|drive| recognize_drive(place, drive) == Sameness::Same) {
+    if is_replaced || is_drive_mounted(place) {
         return Absence::Gone;
     }
     let is_known = match &place.drive_id {

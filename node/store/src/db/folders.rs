@@ -63,6 +63,9 @@ pub struct FolderState {
     /// The mount points inside the folder below which some of those files lie.
     #[serde(default)]
     pub pending_mounts: Vec<Vec<u8>>,
+    /// Its own drive was last seen without it. Unplugging that drive does not bring it back.
+    #[serde(default)]
+    pub is_deleted: bool,
 }
 
 /// Where a folder was last seen.
@@ -248,6 +251,7 @@ impl Store {
             pin_ms: None,
             pending_files: 0,
             pending_mounts: Vec::new(),
+            is_deleted: false,
         };
         self.db.write(|write| {
             write.delete_table(Released::new(&released_table(watched)))?;

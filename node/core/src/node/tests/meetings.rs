@@ -86,12 +86,27 @@ fn a_visit_at_the_friends_moves_only_the_laptop_and_ends_by_itself() {
     for is_first_visit in [true, false] {
         set_neighbours(&mut world, LAPTOP, FRIEND, true);
         assert_eq!(visited(&world, LAPTOP), ["friend"]);
-        assert!(visited(&world, FRIEND).is_empty(), "the desktop has not seen the friend's NAS");
+        let meetings = world.node(DESKTOP).meetings();
+        assert!(
+            meetings.iter().all(|met| met.visitor == id(LAPTOP)),
+            "the desktop has not seen the friend's NAS"
+        );
+        explain(&mut world, DESKTOP, LAPTOP, Some(Explanation::Travels));
+        assert!(visited(&world, FRIEND).is_empty());
         assert_eq!(verdict(&world, DESKTOP), Verdict::Safe);
         set_neighbours(&mut world, LAPTOP, FRIEND, false);
         world.pass(16 * MINUTE);
         assert_eq!(visited(&world, LAPTOP).is_empty(), is_first_visit);
     }
+}
+
+#[test]
+fn a_nas_in_the_studio_counts_there_also_if_the_laptop_is_away_and_does_not_see_it() {
+    let mut world = with_laptop("studio");
+    set_neighbours(&mut world, DESKTOP, LAPTOP, true);
+    set_neighbours(&mut world, DESKTOP, LAPTOP, false);
+    set_neighbours(&mut world, DESKTOP, FRIEND, true);
+    assert_eq!(visited(&world, FRIEND), ["studio"]);
 }
 
 #[test]

@@ -19,7 +19,7 @@ pub struct Meeting {
     pub visitor_site: Site,
     pub host: NodeId,
     pub host_site: Site,
-    /// Nothing shows which of the two was away, so each counts at the other's site.
+    /// The owner has not said which of the two was away, so each counts at the other's site.
     pub is_mutual: bool,
     /// The owner has confirmed that the visitor travels.
     pub is_confirmed: bool,
@@ -29,7 +29,8 @@ pub struct Meeting {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Travelled {
     Unknown,
-    /// The other computers of its site did not see the meeting.
+    /// The other computers of its site did not see the meeting. They may be the ones that were away, so this only chooses whom
+    /// the owner is asked about.
     Inferred,
     Confirmed,
 }
@@ -124,7 +125,7 @@ impl State {
             visitor_site: site(visitor)?,
             host,
             host_site: site(host)?,
-            is_mutual: of_one == of_other,
+            is_mutual: (of_one == Travelled::Confirmed) == (of_other == Travelled::Confirmed),
             is_confirmed: of_one.max(of_other) == Travelled::Confirmed,
         })
     }
