@@ -1,5 +1,6 @@
 //! No computer is green while a studio has files that are not backed up.
 
+use std::path::Path;
 use std::sync::mpsc;
 use std::time::{Duration, SystemTime};
 
@@ -124,15 +125,36 @@ fn a_file_that_stays_under_way_has_the_others_catching_up() {
     let cluster = laptop_with_a_gap();
     cluster.ask("laptop", &words!["watch", "leave-out"]).done();
     until_over(&cluster);
-    let (folder, (recording, ended)) = (cluster.place("Tether"), mpsc::channel::<()>());
-    std::thread::spawn(move || {
-        while ended.recv_timeout(Duration::from_millis(100)) == Err(mpsc::RecvTimeoutError::Timeout) {
-            write(&folder, "stream.MOV", format!("{:?}", SystemTime::now()).as_bytes());
-        }
-    });
+    let recording = keep_writing(&cluster.place("Tether"));
     let status =
         cluster.until("studio", "it is told", |status| warns(status, "laptop is still backing up 1 file"));
     assert_eq!(status["verdict"], "catching-up");
     drop(recording);
     until_over(&cluster);
+}
+
+#[test]
+fn a_laptop_that_quits_tells_of_the_file_that_it_has_just_seen() {
+    let mut cluster = laptop_with_a_gap();
+    cluster.ask("laptop", &words!["watch", "leave-out"]).done();
+    until_over(&cluster);
+    let recording = keep_writing(&cluster.place("Tether"));
+    cluster.until("laptop", "it has seen the file", |status| status["verdict"] == "catching-up");
+    cluster.stop("laptop");
+    drop(recording);
+    let status =
+        cluster.until("studio", "it was told", |status| warns(status, "laptop had 1 file not backed up"));
+    assert_ne!(status["verdict"], "safe");
+}
+
+/// Changes one file until the result is dropped.
+fn keep_writing(folder: &Path) -> mpsc::Sender<()> {
+    let folder = folder.to_owned();
+    let (recording, ended) = mpsc::channel();
+    std::thread::spawn(move || {
+        while ended.recv_timeout(Duration::from_millis(100)) == Err(mpsc::RecvTimeoutError::Timeout) {
+            write(&folder, "stream.MOV", format!("{:?}", SystemTime::now()).as_bytes());
+        }
+    });
+    recording
 }

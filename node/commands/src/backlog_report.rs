@@ -16,6 +16,11 @@ use safelight_proto::record::BacklogCounts;
 
 use crate::recover::former::former_studios;
 
+/// The pause after a count is so many times as long as the count.
+const PAUSE_FACTOR: u32 = 20;
+/// How long a computer that stops stays connected after its last report.
+const FAREWELL: Duration = Duration::from_millis(500);
+
 pub struct BacklogReport {
     library: Arc<Library>,
     /// Since when the counts differ from the published ones.
@@ -32,30 +37,67 @@ impl Worker for BacklogReport {
     const JOB: Job = Job { name: "backlog-report", activity: "telling others what is not backed up" };
 
     fn signals(&self) -> Vec<&Signal> {
-        // A takeover raises the second.
-        vec![&self.library.backlog.changed, &self.library.watches.changed]
+        let Library { backlog, watches, .. } = &*self.library;
+        // A takeover raises `watches.changed`.
+        vec![&backlog.changed, &watches.new_files_changed, &watches.changed]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
         let engine = &self.library.engine;
         let said = studio_report(engine).await?;
-        let BacklogDoc { files, under_way, .. } = self.library.backlog.document(None);
-        let now = BacklogCounts { files, under_way };
+        let now = counts(&self.library);
         let since = self.differs_since.unwrap_or_else(Instant::now);
         let left = delay(said.backlog, now).saturating_sub(since.elapsed());
         self.differs_since = (!left.is_zero()).then_some(since);
-        let (backlog, next) =
-            if left.is_zero() { (now, Next::OnChange) } else { (said.backlog, Next::Within(left)) };
+        let backlog = if left.is_zero() { now } else { said.backlog };
         let report = StudioReport { backlog, predecessors: predecessors(engine, &said) };
         if report != said {
             publish_studio_report(engine, report).await?;
         }
-        Ok(next)
+        Ok(if !left.is_zero() {
+            Next::Within(left)
+        } else if now.under_way > 0 {
+            // New files also end without a signal, when their folder is no longer watched.
+            Next::Within(timing().backlog_lasting)
+        } else {
+            Next::OnChange
+        })
     }
 
-    fn pause(_cost: Duration) -> Duration {
-        timing().batch
+    fn pause(cost: Duration) -> Duration {
+        timing().pause(timing().debounce, cost * PAUSE_FACTOR)
     }
+}
+
+/// Publishes the counts without the usual delay, because this computer is about to stop.
+pub async fn report_before_stop(library: &Library) {
+    // The core takes nothing while its disk is full, and that must not hold up the stop.
+    if !matches!(tokio::time::timeout(FAREWELL * 4, report_now(library)).await, Ok(Ok(()))) {
+        tracing::debug!("the others hear of this computer's backlog after its next start");
+    }
+}
+
+async fn report_now(library: &Library) -> Result<(), Failure> {
+    let engine = &library.engine;
+    let said = studio_report(engine).await?;
+    let mut backlog = counts(library);
+    // A short run would otherwise leave the others waiting for files that nobody has seen.
+    let unscanned = library.backlog.unscanned_folders().min(backlog.under_way);
+    backlog.files -= unscanned;
+    backlog.under_way -= unscanned;
+    if backlog != said.backlog && (backlog.files > 0 || unscanned == 0) {
+        publish_studio_report(engine, StudioReport { backlog, ..said }).await?;
+        // No peer acknowledges a record, so it only gets a moment to leave.
+        tokio::time::sleep(FAREWELL).await;
+    }
+    Ok(())
+}
+
+fn counts(library: &Library) -> BacklogCounts {
+    // A file goes from the new ones into the backlog, so this order cannot miss it.
+    let new_files = library.watches.new_files();
+    let BacklogDoc { files, under_way, .. } = library.backlog.document(None);
+    BacklogCounts { files: files + new_files, under_way: under_way + new_files }
 }
 
 /// How long new counts wait. Every member writes each record down, so a save that is soon stored must cause none.

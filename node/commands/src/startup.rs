@@ -106,6 +106,9 @@ impl RunningApp {
     }
 
     pub async fn stop(self) {
+        if self.app.engine.has_reading_key() {
+            backlog_report::report_before_stop(&self.app.library).await;
+        }
         self.app.tending.stop().await;
         let hosting = Arc::clone(&self.app.hosting);
         // Else what was told in the last moment would be told again after the next start.

@@ -76,7 +76,7 @@ delays! {
     /// A file is usually in the library so long after it was first seen. From then on it counts in the verdict.
     file_overdue: Duration = secs(30), secs(15);
     /// Other computers hear of files that are under way once there have been some for so long.
-    backlog_lasting: Duration = secs(30), secs(10);
+    backlog_lasting: Duration = secs(8), secs(5);
     /// They hear so much later of a count that changes no verdict.
     backlog_recount: Duration = secs(300), secs(10);
     /// The shortest pause between two scans of a folder.

@@ -133,6 +133,14 @@ impl Backlog {
         self.state.lock().inlets.get(inlet).is_some_and(|gaps| gaps.values().any(|gap| !gap.is_left_out))
     }
 
+    /// The number of folders that count as a gap only because their scan has not ended.
+    pub fn unscanned_folders(&self) -> u64 {
+        let state = self.state.lock();
+        let gaps = state.inlets.values().flat_map(Gaps::values);
+        gaps.filter(|gap| gap.reason.code() == UNSCANNED && gap.is_under_way && !gap.is_left_out).count()
+            as u64
+    }
+
     /// The inlets that have gaps, sorted.
     pub fn inlets(&self) -> Vec<Inlet> {
         self.state.lock().inlets.keys().cloned().collect()

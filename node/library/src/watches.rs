@@ -141,8 +141,8 @@ pub struct WatchState {
     pub missing: u64,
     /// Its files at the last look, but for those in the backlog.
     pub tally: FileTally,
-    /// Some of the waiting files are about to be stored. An open catalog is not: it waits until it is closed.
-    pub has_new_files: bool,
+    /// The waiting files that are about to be stored. An open catalog is not among them: it waits until it is closed.
+    pub new_files: u64,
     /// What people are told of: a catalog that is open, files that were set aside, a moment that was not written down.
     pub notes: Vec<Notice>,
 }
@@ -159,6 +159,8 @@ pub struct Watches {
     pub unwritten: Mutex<Option<Notice>>,
     /// Raised when something else is to be watched.
     pub changed: Signal,
+    /// Raised when the number of [new files](Self::new_files) has changed.
+    pub new_files_changed: Signal,
     /// Changes when somebody waits for the edits that are gathered.
     pub(crate) hurry: watch::Sender<()>,
     /// The folders that have such edits.
@@ -199,6 +201,8 @@ pub struct Shared {
     pub(crate) hides_edits: AtomicBool,
     /// The sample files of the last search for the renamed folder. Cleared when they are back at its path.
     pub(crate) sought: Mutex<Tree>,
+    /// Another folder on the same drive has taken its path, and the watcher has not looked for the first one yet.
+    pub(crate) was_replaced: AtomicBool,
     /// The folder has come back, or may be another, since the last whole scan began.
     pub(crate) needs_whole_scan: AtomicBool,
     /// Set when another drive takes the folder's path, until the watcher has accounted for the work on the former one.
@@ -268,11 +272,11 @@ impl Watches {
         self.courses.lock().values().any(|course| course.missing > 0)
     }
 
-    /// Whether a folder that is being scanned has [new files](WatchState::has_new_files). Otherwise they are in the backlog.
-    pub fn has_new_files(&self) -> bool {
+    /// The [new files](WatchState::new_files) of the folders that are being scanned. Those of other folders are in the backlog.
+    pub fn new_files(&self) -> u64 {
         let is_scanned =
-            |course: &WatchState| course.problem.is_none() && course.unplugged_since_ms.is_none();
-        self.courses.lock().values().any(|course| course.has_new_files && is_scanned(course))
+            |course: &&WatchState| course.problem.is_none() && course.unplugged_since_ms.is_none();
+        self.courses.lock().values().filter(is_scanned).map(|course| course.new_files).sum()
     }
 
     pub fn course(&self, subject: &WatchTarget) -> WatchState {
@@ -329,6 +333,9 @@ impl Watches {
     pub(crate) fn note(&self, subject: WatchTarget, news: WatchState) {
         let mut courses = self.courses.lock();
         let course = courses.entry(subject).or_default();
+        if course.new_files != news.new_files {
+            self.new_files_changed.raise();
+        }
         *course = WatchState { taken: course.taken + news.taken, ..news };
     }
 }

@@ -27,7 +27,7 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
     let waiting_uploads = library.landing.waiting(|_| true);
     let are_uploads_stuck = library.landing.trouble().is_some();
     let unread_drives = origin::unread(engine);
-    let has_new_files = library.watches.has_new_files();
+    let has_new_files = library.watches.new_files() > 0;
     let backlog = library.backlog.document(None);
     let folders = Folders::gather(library).await?;
     let history_problem = library.watches.unwritten.lock().clone();

@@ -116,7 +116,7 @@ impl FormerFolder {
         if watched.is_some_and(|path| path != linked_path) {
             // The match is a guess. Once the folder's own files are recorded, inherited ones go beside them and replace none.
             let gaps = folder.library.backlog.gaps(&folder.inlet());
-            if folder.library.watches.has_new_files() || gaps.values().any(|gap| gap.is_under_way) {
+            if folder.library.watches.new_files() > 0 || gaps.values().any(|gap| gap.is_under_way) {
                 return Ok(false);
             }
             Self { now_at: Some(folder.path.clone().into()), ..self }.keep(store)?;

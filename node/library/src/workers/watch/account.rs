@@ -145,7 +145,7 @@ impl Watcher {
                 None if is_overdue || was_late => queued += 1,
                 None => {
                     course.tally.count(Fate::Waiting, 1);
-                    course.has_new_files = true;
+                    course.new_files += 1;
                 }
             }
         }
@@ -193,7 +193,7 @@ impl Watcher {
             course.tally.found -= files;
             gaps.entry(drive.top.display().to_string()).or_insert(self.queue(0)).files += files;
             library.backlog.report(vec![(inlet, gaps)]).await;
-            library.watches.note(self.subject.clone(), WatchState { taken: 0, ..course });
+            library.watches.note(self.subject.clone(), WatchState { taken: 0, new_files: 0, ..course });
         }
         std::future::pending().await
     }
