@@ -57,6 +57,12 @@ fn addressed(_: &NodeAddressDoc) -> String {
 
 pub(super) fn page(document: &NodesDoc) -> String {
     let mut text = nodes_table(&document.nodes);
+    if document.nodes.iter().any(|node| node.state == NodeState::Retired && node.role == "studio") {
+        text.push_str(
+            "\nYour backup no longer needs a retired computer. Work that is saved on it from now on is not backed up. \
+             Before you wipe it, run `safelight status` on it, and look for files outside its protected folders.\n",
+        );
+    }
     for node in document.nodes.iter().filter(|node| !node.addresses.is_empty()) {
         text.push_str(&format!("\n{} answers at\n", plain(&node.name)));
         node.addresses.iter().for_each(|address| text.push_str(&format!("  {}\n", plain(address))));

@@ -30,6 +30,12 @@ pub(super) fn page(document: &VolumesDoc) -> String {
              Next: safelight status --details\n",
         );
     }
+    if document.volumes.iter().any(|volume| volume.state == VolumeState::Retired) {
+        text.push_str(
+            "\nYour backup no longer needs a retired drive. Before you erase it, look for other files on it: \
+             Safelight cannot tell whether you need those.\n",
+        );
+    }
     for reason in document.volumes.iter().flat_map(|volume| &volume.kept_for) {
         text += &format!("\n{}\n", plain(reason));
     }

@@ -196,6 +196,9 @@ async fn places(page: Page) -> Shown {
             @if page.may_decide() { (questions::cards(&page, &open_questions)) }
             @for name in names(status) { (place(&page, status, name)) }
             (list("No longer in use", &gone, |(name, state, kind, id)| html! { p { (name) " " (badge(*state)) } (manage(&page, kind, id)) }))
+            @if status.volumes.iter().any(|drive| drive.state == VolumeState::Retired) {
+                p.soft { "Before you erase a drive or computer, look for other files on it, and for work that was saved there later. Safelight cannot tell whether you need those." }
+            }
         }
         @if let Some(offered) = offered { (tools(&page, status, offered)) }
     };
