@@ -104,7 +104,8 @@ async fn first_problem(
                 Entry::Occupied(known) => known.into_mut(),
                 Entry::Vacant(new) => new.insert(damaged_entries(engine, roll).await?),
             }
-            .contains(&place),
+            .as_ref()
+            .is_none_or(|damaged| damaged.contains(&place)),
         };
         if is_doubtful {
             return Ok(Some(damaged(&path)));
@@ -114,10 +115,13 @@ async fn first_problem(
     Ok(None)
 }
 
-async fn damaged_entries(engine: &Arc<Engine>, roll: RollId) -> Result<BTreeSet<u32>, Failure> {
+/// `None` if the roll's catalog cannot be read.
+async fn damaged_entries(engine: &Arc<Engine>, roll: RollId) -> Result<Option<BTreeSet<u32>>, Failure> {
     let catalogs = local_catalogs_by_id(engine, [roll].into()).await?;
-    let entries = (0..).zip(catalogs.values().flat_map(|catalog| &catalog.entries));
-    Ok(entries.filter(|(_, entry)| entry.details.is_damaged).map(|(place, _)| place).collect())
+    Ok(catalogs.values().next().map(|catalog| {
+        let entries = (0..).zip(&catalog.entries);
+        entries.filter(|(_, entry)| entry.details.is_damaged).map(|(place, _)| place).collect()
+    }))
 }
 
 /// Includes whatever cannot be listed. Blocks.
