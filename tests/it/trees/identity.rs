@@ -279,6 +279,27 @@ fn a_renamed_folder_is_not_backed_up_although_a_new_one_has_its_name() {
 }
 
 #[test]
+fn a_folder_that_was_replaced_and_is_not_found_counts_until_the_owner_answers() {
+    let mut cluster = Cluster::easily_safe();
+    cluster.stop("studio");
+    let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
+    let point = cluster.place("media/Far");
+    let Some(_drive) = Plugged::at(&point, &cluster.place("image"), "ext4") else { return };
+    let jobs = point.join("Jobs");
+    write(&jobs, "Wu/1.jpg", b"a photo");
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    until_safe(&cluster);
+    let far_away = point.join("a/b/c/d/e");
+    fs::create_dir_all(&far_away).and_then(|()| fs::rename(&jobs, far_away.join("Jobs"))).expect("moved");
+    write(&jobs, "Xu/2.jpg", b"the next job");
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    let status = cluster.until("studio", "it asks", |status| warns(status, "missing in"));
+    assert!(status["verdict"] == "at-risk" && lacks(&status, "cannot find the one"), "{status:#}");
+    cluster.ask("studio", &words!["working", "forget", "--folder", jobs]).done();
+    until_safe(&cluster);
+}
+
+#[test]
 fn unstored_work_counts_after_its_folder_is_no_longer_watched() {
     let cluster = Cluster::easily_safe();
     let jobs = cluster.place("Jobs");

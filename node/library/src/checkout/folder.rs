@@ -242,6 +242,9 @@ impl Folder {
         let is_swapped = identity != Identity::Same
             && !is_named
             && last.as_ref().is_some_and(|last| place::compare_places(last, &place) != Sameness::Same);
+        let is_on_same_drive =
+            last.as_ref().is_some_and(|last| place::compare_places(last, &place) == Sameness::Same);
+        self.shared.was_replaced.fetch_or(identity != Identity::Same && is_on_same_drive, Ordering::Relaxed);
         let mounted = self.mounted(place);
         let note_place = |state: &mut FolderState| {
             let before = state.place.replace(mounted.place.clone());

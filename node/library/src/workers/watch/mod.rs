@@ -174,6 +174,9 @@ async fn forget_others(library: &Arc<Library>, wanted: &[Watch]) -> Result<(), F
     let paths: Vec<String> = wanted.iter().filter_map(Watch::folder).collect();
     let is_given_up = |inlet: &Inlet| match inlet {
         Inlet::Folder(path) => !paths.contains(path),
+        Inlet::Drive(name) => name
+            .strip_prefix(renamed::NOT_FOUND_PREFIX)
+            .is_some_and(|path| !paths.iter().any(|watched| watched == path)),
         other => *other == Inlet::Working,
     };
     library.backlog.close(is_given_up).await;

@@ -3,10 +3,11 @@
 
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
 
 use safelight_common::clutter::is_system_folder;
 use safelight_common::{Failure, Notice, Step, notice};
-use safelight_folders::tree::Tree;
+use safelight_folders::tree::{Tree, is_missing};
 use safelight_platform::fs::file::is_mount;
 use safelight_platform::path::real;
 use safelight_proto::id::Hash;
@@ -23,6 +24,10 @@ use crate::checkout::place::{describe, is_at};
 use crate::watches::WatchSettings;
 
 const RENAMED: &str = "folder-renamed";
+const NOT_FOUND: &str = "this is a new folder, and Safelight cannot find the one that had this name. If you moved that one, protect it \
+    where it is now: new work in it is not backed up. Then answer the question about the missing files";
+/// Precedes the folder's path in the name of its inlet.
+pub const NOT_FOUND_PREFIX: &str = "moved from ";
 /// The number of files by which a folder is recognised.
 const SAMPLE_FILES: usize = 32;
 /// The number of parent folders that are searched, nearest first. A parent may be what was renamed.
@@ -61,21 +66,52 @@ fn news(folder: &Folder) -> Result<Vec<(Inlet, Gaps)>, Failure> {
 
     let mut news = Vec::new();
     for (inlet, path) in reported(folder) {
-        // The gap ends if the folder was renamed back or restored. It stays if `path` has only vanished: it may have been moved again.
-        if is_back || has_most(top, &sample) && has_most(&path, &sample) {
+        let is_over = if inlet == not_found(folder) {
+            !is_all_absent && !has_missing(folder)?
+        } else {
+            // The folder was renamed back or restored. If `path` has only vanished, it may have been moved again.
+            is_back || has_most(top, &sample) && has_most(&path, &sample)
+        };
+        if is_over {
             news.push((inlet, Gaps::new()));
         }
     }
+    let was_replaced = folder.shared.was_replaced.swap(false, Ordering::Relaxed);
+    if !is_all_absent || !was_replaced && is_cleared_out(folder, &place) {
+        return Ok(news);
+    }
+    let gap_at = |path: &Path, why: Notice| {
+        let gap = Gap { mark: Some(mark(folder)), ..file_gap(why.coded(RENAMED), None) };
+        Gaps::from([(path.display().to_string(), gap)])
+    };
+    let mut is_found = !reported(folder).is_empty();
     // The search is costly, so it is not repeated while the same files stay away.
-    if is_all_absent && !sample.keys().eq(sought.keys()) && !is_cleared_out(folder, &place) {
+    if !sample.keys().eq(sought.keys()) {
         folder.shared.sought.lock().clone_from(&sample);
-        for found in search(folder, &place, &sample) {
-            let gap = Gap { mark: Some(mark(folder)), ..file_gap(advice(&found), None) };
-            let gaps = Gaps::from([(found.display().to_string(), gap)]);
-            news.push((other_drives::inlet_or_by_path(&describe(&found)), gaps));
+        for path in search(folder, &place, &sample) {
+            news.push((other_drives::inlet_or_by_path(&describe(&path)), gap_at(&path, advice(&path))));
+            is_found = true;
         }
     }
+    if was_replaced && !is_found {
+        news.push((not_found(folder), gap_at(top, NOT_FOUND.into())));
+    }
     Ok(news)
+}
+
+/// The inlet of the gap that stands for a folder which may have been moved anywhere.
+fn not_found(folder: &Folder) -> Inlet {
+    Inlet::Drive(format!("{NOT_FOUND_PREFIX}{}", folder.path.display()))
+}
+
+/// Whether the owner has yet to answer the question about missing files. Blocks.
+fn has_missing(folder: &Folder) -> Result<bool, Failure> {
+    let mut is_found = false;
+    folder.store().each_record(folder.id, |_, item| {
+        is_found = is_missing(&item);
+        if is_found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    })?;
+    Ok(is_found)
 }
 
 /// People empty a folder that sends everything to one shoot, such as one for tethering. Blocks.
@@ -141,6 +177,8 @@ fn has_most(top: &Path, sample: &Tree) -> bool {
 
 fn advice(found: &Path) -> Notice {
     let step = Step::WatchJobs { folder: found.display().to_string() };
-    notice!("this whole folder was protected under another name, and new work in it is not backed up. Protect it again: `{}`", step)
-        .coded(RENAMED)
+    notice!(
+        "this whole folder was protected under another name, and new work in it is not backed up. Protect it again: `{}`",
+        step
+    )
 }

@@ -290,6 +290,9 @@ impl Watcher {
     async fn mount_and_scan(&self) -> Result<(Drive, Scan, Option<bool>), Failure> {
         super::renamed::report(&self.folder).await;
         let mounted = self.folder.with(|folder| folder.mount(false)).await?;
+        if self.folder.shared.was_replaced.load(Ordering::Relaxed) {
+            super::renamed::report(&self.folder).await;
+        }
         let has_returned = self.folder.shared.needs_whole_scan.swap(false, Ordering::Relaxed);
         if has_returned {
             self.report_return().await;
