@@ -125,3 +125,18 @@ fn an_unplugged_drive_counts_until_it_is_added_anew_under_another_name() {
     studio.drive.format(cluster.place("Untitled"));
     add_and_fill(cluster, &cluster.place("Untitled"));
 }
+
+#[test]
+fn a_blank_drive_under_its_name_ends_the_trust_in_an_unplugged_one() {
+    let Some(studio) = Studio::new() else { return };
+    let usb = studio.usb.to_str().expect("UTF-8");
+    studio.cluster.ask("studio", &words!["volume", "eject", usb]).done();
+    studio.drive.unmount();
+    fs::remove_dir(usb).expect("empty");
+    let blank = studio.cluster.place("blank");
+    fs::create_dir(&blank).expect("made");
+    let Ok(_other) = Share::mount(&blank, usb.into()) else {
+        return skip(&["fuse"], "no other drive can be mounted");
+    };
+    studio.cluster.until("studio", "it counts no longer", is_called_erased);
+}

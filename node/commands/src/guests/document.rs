@@ -142,7 +142,7 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
         _ if is_given_up => {
             "They have given its drive up. Remove it; to go on hosting, take a new invite afterwards.".into()
         }
-        _ if is_broken => "Its folder is not there. Plug its drive in, or move the folder back. If the drive is dead, ask them to declare it lost.".into(),
+        _ if is_broken => "Its folder is not there. Plug its drive in, or move the folder back. If the drive is dead or was erased, ask them to declare it lost.".into(),
         Some(end) if is_alone => format!(
             "Their computers are off, so tell them of your notice yourself. It ends on {}.",
             moment(&rfc3339(end))

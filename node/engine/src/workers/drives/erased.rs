@@ -1,9 +1,10 @@
 //! A volume is away only while its drive is. One that is not found although its drive is here was moved on it, deleted or formatted.
 
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use safelight_common::clutter::{bin, is_system_folder};
+use safelight_common::clutter::{bin, is_clutter, is_system_folder};
 use safelight_common::{RawPath, blocking};
 use safelight_drive::volumes::mounts::{drive_of, volumes_on};
 use safelight_drive::{FsVolume, Unavailable};
@@ -61,12 +62,23 @@ impl LastSeen {
     fn look(&self, id: VolumeId) -> Option<Unavailable> {
         let (folder, mount) = (self.folder.as_path(), self.mount.as_path());
         let device = (is_mount(mount) && lacks(folder, id)).then(|| Device::of(mount))?.ok()?;
-        match self.was_on(&device) {
+        // New partitions make it another device. A blank one that takes its name is this drive formatted, or its replacement.
+        // Windows gives a letter, which has no parent, to any drive.
+        match self.was_on(&device) || mount.parent().is_some() && is_blank(mount) {
             // Asked again, since the drive may have been unmounted for a moment.
             true => lacks(folder, id).then_some(Unavailable::Erased),
             false => Some(Unavailable::Displaced(mount.to_owned())),
         }
     }
+}
+
+/// Blocks.
+fn is_blank(drive: &Path) -> bool {
+    let is_the_systems = |name: &OsStr| is_clutter(name) || is_system_folder(name) || name == "lost+found";
+    drive
+        .read_dir()
+        .is_ok_and(|mut all| all.all(|entry| entry.is_ok_and(|entry| is_the_systems(&entry.file_name()))))
+        && is_mount(drive)
 }
 
 fn lacks(folder: &Path, id: VolumeId) -> bool {
