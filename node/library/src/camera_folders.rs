@@ -23,7 +23,7 @@ const LABELS: [&str; 4] = ["EOS_DIGITAL", "CANON_DC", "NIKON ", "LUMIX"];
 const MAX_TOP_NAMES: usize = 1000;
 
 /// Name suffixes of the index files that cameras write for their own use, and recreate after formatting.
-const INDEXES: [&str; 11] = [
+const INDEXES: [&str; 12] = [
     ".CTG",
     ".DSC",
     ".IND",
@@ -32,6 +32,7 @@ const INDEXES: [&str; 11] = [
     ".INT",
     ".BDM",
     "MEDIAPRO.XML",
+    "PRV00001.BIN",
     "STATUS.BIN",
     "DATABASE.BIN",
     "NC_FLLST.DAT",
