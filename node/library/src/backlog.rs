@@ -12,6 +12,7 @@ use safelight_common::{Notice, Signal, blocking};
 use safelight_core::safety::Unstored;
 use safelight_engine::names::normal_name;
 use safelight_engine::settings::working_folder;
+use safelight_proto::id::Hash;
 use safelight_store::db::backlog::{Gap, Inlet};
 use safelight_store::{Store, StoreError};
 use schemars::JsonSchema;
@@ -81,6 +82,11 @@ impl BacklogDoc {
 pub fn file_gap(reason: impl Into<Notice>, shoot: Option<&str>) -> Gap {
     let (reason, shoot) = (reason.into(), shoot.map(normal_name));
     Gap { files: 1, reason, shoot, is_under_way: false, is_left_out: false, mark: None }
+}
+
+/// Shortens a hash to the size of a [gap's mark](Gap::mark).
+pub(crate) fn mark_of(hash: Hash) -> u64 {
+    u64::from_le_bytes(std::array::from_fn(|at| hash.0[at]))
 }
 
 /// The gaps that an ingest left.

@@ -157,6 +157,8 @@ pub struct Watches {
     pub(crate) recorded: Signal,
     /// Why the journal does not take such changes.
     pub unwritten: Mutex<Option<Notice>>,
+    /// Where the folders that other studios protect were last found on this computer's drives and shares.
+    pub of_other_studios: Mutex<BTreeSet<PathBuf>>,
     /// Raised when something else is to be watched.
     pub changed: Signal,
     /// Raised when the number of [new files](Self::new_files) has changed.

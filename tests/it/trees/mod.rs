@@ -14,6 +14,7 @@ mod identity;
 mod jobs;
 mod keeping;
 mod mishaps;
+mod outside;
 
 /// A studio whose working folder has "Smith": three photos, each with a RAW, a JPEG and a sidecar.
 fn studio() -> (Cluster, PathBuf) {

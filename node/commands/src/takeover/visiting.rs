@@ -176,6 +176,7 @@ impl VisitingFolders {
                 found.push((path, one));
             }
         }
+        *self.library.watches.of_other_studios.lock() = watched_elsewhere.iter().map(PathBuf::from).collect();
         if found.is_empty() && gaps.len() == before {
             return Ok(());
         }

@@ -16,7 +16,7 @@ use safelight_store::db::backlog::{Gap, Inlet};
 use super::batch::Tally;
 use super::damage::Damage;
 use super::survey::Source;
-use crate::backlog::{Backlog, Gaps, file_gap};
+use crate::backlog::{Backlog, Gaps, file_gap, mark_of};
 use crate::context::Library;
 
 /// The notice code of an empty photo or film.
@@ -30,11 +30,7 @@ pub(super) fn reading_id(source: &Source, file: &Entry, is_card: bool) -> Readin
     } else {
         Hash::of(source.path.as_os_str().as_encoded_bytes())
     };
-    ReadingId { file: shorten(key), content: shorten(file.hash) }
-}
-
-fn shorten(hash: Hash) -> u64 {
-    u64::from_le_bytes(std::array::from_fn(|at| hash.0[at]))
+    ReadingId { file: mark_of(key), content: mark_of(file.hash) }
 }
 
 /// The suspect readings by their content.
@@ -54,7 +50,7 @@ impl Readings {
 
     /// Whether the owner has accepted this content. `None` if this computer never suspected it.
     pub fn is_accepted(&self, hash: Hash) -> Option<bool> {
-        self.0.get(&shorten(hash)).copied()
+        self.0.get(&mark_of(hash)).copied()
     }
 }
 

@@ -5,6 +5,7 @@ mod catalogs;
 mod journal;
 pub mod landing;
 mod lists;
+mod outside;
 mod pack;
 mod publish;
 mod watch;
@@ -52,6 +53,10 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
         tasks.start(pack::Packer::new(engine));
         tasks.start(browse::CacheFiller::new(library));
         tasks.start(strays::StraySearch::new(library));
+        // With `SAFELIGHT_TRUST_DECLARED`, plain folders act as drives, and the real ones are not the library's.
+        if !engine.trust_declared {
+            tasks.start(outside::OutsideJobs::new(library));
+        }
     }
 }
 

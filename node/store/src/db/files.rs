@@ -127,12 +127,20 @@ impl Store {
         self.db.read(|read| Ok(read.open_table(INDEXED)?.get(&catalog.0)?.is_some()))
     }
 
+    /// Whether there are files of this length.
+    pub fn has_file_of_length(&self, bytes: u64) -> Result<bool> {
+        self.has_key_with_prefix(&bytes.to_be_bytes())
+    }
+
     /// Whether there are files of this length that begin so.
     pub fn has_file_like(&self, bytes: u64, head: [u8; 16]) -> Result<bool> {
+        self.has_key_with_prefix(&[&bytes.to_be_bytes()[..], &head].concat())
+    }
+
+    fn has_key_with_prefix(&self, prefix: &[u8]) -> Result<bool> {
         let bound = |fill: u8| {
             let mut key = [fill; 92];
-            key[..8].copy_from_slice(&bytes.to_be_bytes());
-            key[8..24].copy_from_slice(&head);
+            key[..prefix.len()].copy_from_slice(prefix);
             key
         };
         self.db.read(|read| {

@@ -17,7 +17,7 @@ use safelight_store::db::folders::Place;
 use walkdir::{DirEntry, WalkDir};
 
 use super::other_drives;
-use crate::backlog::{Gaps, file_gap};
+use crate::backlog::{Gaps, file_gap, mark_of};
 use crate::checkout::drive::as_path;
 use crate::checkout::folder::Folder;
 use crate::checkout::place::{describe, is_at};
@@ -122,8 +122,7 @@ fn is_cleared_out(folder: &Folder, place: &Place) -> bool {
 
 /// Tells this folder's gaps from those of others.
 fn mark(folder: &Folder) -> u64 {
-    let hash = Hash::of(folder.path.as_os_str().as_encoded_bytes());
-    u64::from_le_bytes(std::array::from_fn(|at| hash.0[at]))
+    mark_of(Hash::of(folder.path.as_os_str().as_encoded_bytes()))
 }
 
 /// The paths that were reported earlier as this folder's new ones.
