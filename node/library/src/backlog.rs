@@ -85,7 +85,7 @@ pub fn file_gap(reason: impl Into<Notice>, shoot: Option<&str>) -> Gap {
 }
 
 /// Shortens a hash to the size of a [gap's mark](Gap::mark).
-pub(crate) fn mark_of(hash: Hash) -> u64 {
+pub fn mark_of(hash: Hash) -> u64 {
     u64::from_le_bytes(std::array::from_fn(|at| hash.0[at]))
 }
 

@@ -14,15 +14,15 @@ use safelight_core::node::{Condition, Node};
 use safelight_drive::volumes::timeout::Line;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::Library;
-use safelight_library::backlog::file_gap;
+use safelight_library::backlog::{file_gap, mark_of};
 use safelight_library::checkout::folder::Folder;
 use safelight_library::journal::lineage;
 use safelight_library::store::with_store;
 use safelight_platform::device::{Device, label, mounted};
-use safelight_proto::id::NodeId;
+use safelight_proto::id::{Hash, NodeId};
 use safelight_proto::vocabulary::{Media, Role};
 use safelight_store::Store;
-use safelight_store::db::backlog::Inlet;
+use safelight_store::db::backlog::{Gap, Inlet};
 
 use super::folders::{FormerFolder, drive_name, in_own_folder, names};
 use super::others::Other;
@@ -159,6 +159,8 @@ impl VisitingFolders {
         let connected = engine.net.connected();
         let mut gaps = self.library.backlog.gaps(&inlet());
         let before = gaps.len();
+        // A studio that is on sees the changes on its share itself. The owner's choice is kept for the next time that it is off.
+        gaps.retain(|_, gap| gap.is_left_out || !connected.keys().any(|id| gap.mark == Some(mark(id))));
         let mut found = Vec::new();
         let mut watched_elsewhere = BTreeSet::new();
         for (is_share, path, one) in all {
@@ -169,11 +171,12 @@ impl VisitingFolders {
                 continue;
             }
             let is_known = gaps.get(&key).is_some_and(|gap| gap.reason.code() == one.code());
-            if is_share && one.is_in_use && connected.contains_key(&one.id) {
-                // That studio sees the changes itself. The owner's choice is kept for the next time that it is off.
-                gaps.retain(|other, gap| *other != key || gap.is_left_out);
-            } else if !is_known && !self.is_protected(&path) {
-                found.push((path, one));
+            let watcher = (is_share && one.is_in_use).then_some(one.id);
+            if !is_known
+                && !watcher.is_some_and(|id| connected.contains_key(&id))
+                && !self.is_protected(&path)
+            {
+                found.push((path, one, watcher));
             }
         }
         *self.library.watches.of_other_studios.lock() = watched_elsewhere.iter().map(PathBuf::from).collect();
@@ -181,8 +184,10 @@ impl VisitingFolders {
             return Ok(());
         }
         let gaps = with_store(engine, move |store| {
-            for (path, one) in found {
-                gaps.insert(path.display().to_string(), file_gap(one.advice(store, &path), None));
+            for (path, one, watcher) in found {
+                let gap =
+                    Gap { mark: watcher.as_ref().map(mark), ..file_gap(one.advice(store, &path), None) };
+                gaps.insert(path.display().to_string(), gap);
             }
             Ok(gaps)
         });
@@ -244,6 +249,11 @@ impl TheirFolder {
 /// Blocks.
 fn is_on_share(path: &Path) -> bool {
     Device::of(path).is_ok_and(|device| device.media == Some(Media::Nas))
+}
+
+/// Marks the gap of a folder on a share with the studio that watches it.
+fn mark(studio: &NodeId) -> u64 {
+    mark_of(Hash::of(studio.to_string().as_bytes()))
 }
 
 fn inlet() -> Inlet {
