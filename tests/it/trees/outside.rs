@@ -1,7 +1,5 @@
 //! A job that has left the protected folders is not safe once it has new work.
 
-use std::path::Path;
-
 use safelight_common::QUICK_VARIABLE;
 use serde_json::Value;
 
@@ -14,20 +12,24 @@ use crate::words;
 fn named(status: &Value) -> Vec<&str> {
     let gaps = status["not_backed_up"]["named"].as_array().into_iter().flatten();
     let outside = gaps.filter(|gap| gap["reason"].as_str().is_some_and(|why| why.contains("is outside")));
-    outside.filter_map(|gap| Path::new(gap["path"].as_str()?).file_name()?.to_str()).collect()
+    outside.filter_map(|gap| gap["path"].as_str()?.rsplit("Finished/Jobs/").next()).collect()
 }
 
 #[test]
 fn a_job_on_an_unprotected_drive_counts_from_its_first_edit_until_it_is_protected() {
     let mut cluster = Cluster::easily_safe();
     let point = cluster.place("media/Finished");
-    let Some(drive) = Plugged::at(&point, &cluster.place("image"), "ext4") else { return };
+    let Some(drive) = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M") else { return };
     cluster.stop("studio");
     let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
     let jobs = cluster.place("Jobs");
     // Tests share the mount table, so the photos are this test's own.
     let photo = |number: u8| format!("{} {number}", jobs.display()).repeat(20).into_bytes();
-    for top in [jobs.join("Okafor"), point.join("2026 Okafor"), point.join("Renamed"), point.join("Clone")] {
+    let mut master = photo(0).repeat(1500);
+    let copies =
+        ["2026 Okafor", "Rated", "Retouched", "Trip", "Clone"].map(|name| point.join("Jobs").join(name));
+    for top in copies.into_iter().chain([jobs.join("Okafor")]) {
+        write(&top, "RAW/1.tif", &master);
         write(&top, "RAW/1.jpg", &photo(1));
         write(&top, "RAW/2.jpg", &photo(2));
         write(&top, "RAW/1.xmp", b"3 stars");
@@ -38,19 +40,24 @@ fn a_job_on_an_unprotected_drive_counts_from_its_first_edit_until_it_is_protecte
     cluster.until("studio", "copies raise no alarm", |status| status["verdict"] == "safe");
     fs::remove_dir_all(jobs.join("Okafor")).expect("moved");
 
-    write(&point, "2026 Okafor/Exports/1.jpg", b"an export");
-    write(&point, "Renamed/RAW/1.xmp", b"5 stars");
-    let status = cluster.until("studio", "both are named", |status| named(status).len() >= 2);
-    assert_eq!(named(&status), ["2026 Okafor", "RAW"], "{status:#}");
+    write(&point, "Jobs/2026 Okafor/Catalog/Okafor.lrcat", b"a catalog");
+    write(&point, "Jobs/Rated/RAW/1.xmp", b"5 stars");
+    write(&point, "Jobs/Trip/Exports/1.jpg", b"an export");
+    *master.last_mut().expect("not empty") ^= 1;
+    write(&point, "Jobs/Retouched/RAW/1.tif", &master);
+    let status = cluster.until("studio", "all are named", |status| {
+        named(status).len() >= 4 && status["not_backed_up"]["under_way"] == 0
+    });
+    assert_eq!(named(&status), ["2026 Okafor", "Rated/RAW", "Retouched/RAW", "Trip/Exports"], "{status:#}");
     assert_eq!(status["verdict"], "at-risk");
 
     drop(drive);
     write(&jobs, "Next/3.jpg", &photo(3));
     let status =
         cluster.until("studio", "time has passed", |status| status["shoots"].to_string().contains("Next"));
-    assert_eq!(named(&status).len(), 2, "the work is still on the unplugged drive: {status:#}");
+    assert_eq!(named(&status).len(), 4, "the work is still on the unplugged drive: {status:#}");
 
-    let _drive = Plugged::at(&point, &cluster.place("image"), "ext4");
+    let _drive = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M");
     cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
     cluster.until("studio", "it is backed up", |status| status["verdict"] == "safe");
 }

@@ -18,12 +18,12 @@ use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_folders::exclude::Exclusions;
 use safelight_platform::device::{file_system_id, mounted};
 use safelight_platform::path::real;
-use safelight_store::db::backlog::Inlet;
+use safelight_store::db::backlog::{Gap, Inlet};
 use safelight_store::db::folders::FolderId;
 use safelight_store::{Store, StoreError};
 use tokio::sync::watch;
 
-use self::search::{Heads, Search, ShootNames};
+use self::search::{NewWork, Readings, Search, ShootNames};
 use crate::backlog::{Gaps, file_gap};
 use crate::camera_folders::{has_volume, may_be_card};
 use crate::checkout::folder::Folder;
@@ -35,6 +35,8 @@ use crate::watches::WatchSettings;
 const PREFIX: &str = "jobs on ";
 /// The pause after a search is so many times as long as the search, up to [`LONGEST_PAUSE`].
 const PAUSE_FACTOR: u32 = 100;
+/// A drive without jobs is searched so many times less often, unless a protected folder changes.
+const QUIET_FACTOR: u32 = 5;
 const LONGEST_PAUSE: Duration = Duration::from_secs(600);
 
 pub struct OutsideJobs {
@@ -53,7 +55,9 @@ pub struct OutsideJobs {
 struct Root {
     /// Its own queue, so that a share which hangs does not hide a drive that works.
     line: Line,
-    heads: Arc<Mutex<Heads>>,
+    readings: Arc<Mutex<Readings>>,
+    /// Where its gaps were last reported.
+    inlet: Option<Inlet>,
     /// No search begins before this time.
     earliest: Option<Instant>,
     /// When the next one is due. `None` for as soon as possible.
@@ -109,7 +113,13 @@ impl Worker for OutsideJobs {
     async fn work(&mut self) -> Result<Next, Failure> {
         let roots = self.mount_table.ask(roots).await;
         let roots = roots.ok_or_else(|| Failure::new("the system does not list its drives in time"))?;
-        self.roots.retain(|path, _| roots.contains(path));
+        let gone = self.roots.extract_if(.., |path, _| !roots.contains(path));
+        for inlet in Vec::from_iter(gone.filter_map(|(_, root)| root.inlet)) {
+            // Nothing on an unplugged drive comes in by itself.
+            let mut gaps = self.library.backlog.gaps(&inlet);
+            gaps.values_mut().for_each(|gap| gap.is_under_way = false);
+            self.library.backlog.report(vec![(inlet, gaps)]).await;
+        }
         let covered = self.covered();
         let has_changed = covered != self.covered || self.recorded.has_changed().unwrap_or(false);
         self.recorded.mark_unchanged();
@@ -146,26 +156,27 @@ impl Root {
         let searching = {
             let library = Arc::clone(library);
             let shoots = Arc::clone(shoots);
-            let heads = Arc::clone(&self.heads);
+            let readings = Arc::clone(&self.readings);
             let top = path.to_owned();
             let covered = covered.to_vec();
-            self.line.ask(move || survey(&library, &top, &shoots, &covered, &mut heads.lock()))
+            self.line.ask(move || survey(&library, &top, &shoots, &covered, &mut readings.lock()))
         };
         // Nobody can edit on a mount that does not answer, so its gaps stay as they are.
         let survey = searching.await.transpose()?.flatten();
         let has_jobs = survey.as_ref().is_some_and(|survey| survey.has_jobs);
         if let Some(Survey { inlet, gaps, .. }) = survey {
+            self.inlet = Some(inlet.clone());
             library.backlog.report(vec![(inlet, gaps)]).await;
         }
+        // The first search reads from a cold cache, and says little about the cost of the next.
+        let longest = if self.earliest.is_none() { timing().folder_rescan } else { LONGEST_PAUSE };
+        let pause = longest.min(begun.elapsed() * PAUSE_FACTOR);
+        let period =
+            if has_jobs { pause } else { longest.min(pause * QUIET_FACTOR).max(timing().folder_rescan) };
         let now = Instant::now();
-        self.earliest = Some(now + LONGEST_PAUSE.min(begun.elapsed() * PAUSE_FACTOR).min(self.first_pause()));
-        self.due = Some(now + if has_jobs { timing().file_settled } else { timing().max_pause });
+        self.earliest = Some(now + pause);
+        self.due = Some(now + period);
         Ok(())
-    }
-
-    /// The first search reads from a cold cache, and says little about the cost of the next.
-    fn first_pause(&self) -> Duration {
-        if self.earliest.is_none() { timing().folder_rescan } else { Duration::MAX }
     }
 }
 
@@ -181,7 +192,7 @@ fn survey(
     top: &Path,
     shoots: &ShootNames,
     covered: &[PathBuf],
-    heads: &mut Heads,
+    readings: &mut Readings,
 ) -> Result<Option<Survey>, Failure> {
     if may_be_card(top) && !has_volume(top) {
         return Ok(None);
@@ -198,14 +209,15 @@ fn survey(
         reported: gaps.keys().map(PathBuf::from).collect(),
         exclusions: Exclusions::new(&WatchSettings::of(store).patterns_of(top)).unwrap_or_default(),
     };
-    let jobs = search.run(top, heads)?;
+    let jobs = search.run(top, readings)?;
     if !roots().contains(top) || file_system_id(top) != drive_id {
         return Ok(None);
     }
     // A search that ran out of time proves nothing about the jobs that it did not reach.
     gaps.retain(|path, _| !jobs.is_complete && !jobs.found.contains_key(Path::new(path)));
-    for (job, _) in jobs.found.iter().filter(|(_, has_new_work)| **has_new_work) {
-        gaps.insert(job.display().to_string(), file_gap(advice(job), None));
+    for (job, new_work) in jobs.found.iter().filter(|(_, new_work)| **new_work != NewWork::None) {
+        let gap = Gap { is_under_way: *new_work == NewWork::Fresh, ..file_gap(advice(job), None) };
+        gaps.insert(job.display().to_string(), gap);
     }
     Ok(Some(Survey { inlet, gaps, has_jobs: !jobs.found.is_empty() }))
 }
@@ -233,7 +245,7 @@ fn advice(job: &Path) -> Notice {
     let step = Step::WatchJobs { folder: job.parent().unwrap_or(job).display().to_string() };
     notice!(
         "job-outside",
-        "this job is outside your protected folders, and has new or changed files. If you work on it here, protect the folder that holds it: `{}`",
+        "this folder is outside your protected folders, and has new or changed work among your jobs. If you work on it here, protect the folder that holds it: `{}`",
         step
     )
 }

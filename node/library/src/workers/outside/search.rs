@@ -1,19 +1,22 @@
 //! Recognises the library's jobs on a drive by their photos, and tells whether they have files that the library lacks.
 //!
-//! A drive may hold years of photos, so files are compared by their length first, and then by their first megabyte. That is enough
-//! to raise a gap. Nothing is cleared or erased because of it. All of this blocks.
+//! A drive may hold years of photos, so files are compared by their length first, and camera formats then by their first megabyte.
+//! That is enough to raise a gap. Nothing is cleared or erased because of it. All of this blocks.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 use std::fs::Metadata;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
-use safelight_common::Content;
-use safelight_core::files::Rank;
+use safelight_common::{Content, timing, wall_millis};
+use safelight_core::files::{Rank, is_photo, split};
 use safelight_drive::folder::marker::Marker;
 use safelight_folders::exclude::Exclusions;
 use safelight_platform::fs::file::is_mount;
+use safelight_platform::fs::times::Times;
 use safelight_platform::path::portable;
+use safelight_proto::id::Hash;
 use safelight_store::{Store, StoreError};
 
 /// Deep enough for `Archive/2026/Weddings/Smith/RAW`.
@@ -21,7 +24,7 @@ const MAX_DEPTH: usize = 5;
 const MAX_FOLDERS: usize = 4096;
 /// Less than the timeout for a drive.
 const MAX_TIME: Duration = Duration::from_secs(10);
-const MAX_HEADS: usize = 100_000;
+const MAX_READINGS: usize = 100_000;
 /// The number of photos by which a folder is recognised.
 const SAMPLE_PHOTOS: usize = 16;
 /// Smaller pictures are icons, which many folders share.
@@ -29,8 +32,23 @@ const MIN_PHOTO_BYTES: u64 = 256;
 /// An older file is not read if the library has one of its length.
 const RECENT: Duration = Duration::from_secs(30 * 86_400);
 
-/// The heads of the files that were read, by path, length and modification time.
-pub type Heads = HashMap<(PathBuf, u64, Option<SystemTime>), [u8; 16]>;
+/// What was read of each file, by its path, length and modification time.
+pub type Readings = HashMap<(PathBuf, u64, Option<SystemTime>), Reading>;
+
+#[derive(Clone, Copy)]
+pub enum Reading {
+    Head([u8; 16]),
+    Whole(Hash),
+}
+
+/// The files of a job that the library lacks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum NewWork {
+    None,
+    /// All were written moments ago. They may be copies in progress, or on a share that another studio watches.
+    Fresh,
+    Settled,
+}
 
 /// The names of the library's shoots, each as its words.
 pub struct ShootNames(HashSet<Vec<String>>);
@@ -67,15 +85,13 @@ pub struct Search<'a> {
 }
 
 pub struct Jobs {
-    /// For each job, whether it has a file that the library lacks.
-    pub found: BTreeMap<PathBuf, bool>,
+    pub found: BTreeMap<PathBuf, NewWork>,
     pub is_complete: bool,
 }
 
-#[derive(Default)]
+#[derive(Default, PartialEq)]
 struct Listing {
     folders: Vec<PathBuf>,
-    /// Photos, films and sidecars.
     files: Vec<PathBuf>,
 }
 
@@ -83,14 +99,14 @@ struct Listing {
 struct Run<'a> {
     search: &'a Search<'a>,
     top: &'a Path,
-    heads: &'a mut Heads,
+    readings: &'a mut Readings,
     deadline: Instant,
 }
 
 impl Search<'_> {
     /// The search is breadth-first, so a job is found at its top folder.
-    pub fn run(&self, top: &Path, heads: &mut Heads) -> Result<Jobs, StoreError> {
-        let mut run = Run { search: self, top, heads, deadline: Instant::now() + MAX_TIME };
+    pub fn run(&self, top: &Path, readings: &mut Readings) -> Result<Jobs, StoreError> {
+        let mut run = Run { search: self, top, readings, deadline: Instant::now() + MAX_TIME };
         let mut found = BTreeMap::new();
         let is_covered = top.ancestors().any(|above| self.covered.contains(above));
         let mut queue = VecDeque::from_iter((!is_covered).then(|| (top.to_owned(), 0)));
@@ -98,19 +114,27 @@ impl Search<'_> {
             let Some((folder, depth)) = queue.pop_front() else { break };
             let listing = run.list(&folder);
             let is_job = depth > 0 && run.is_job(&folder, &listing)?;
-            let has_new_work = is_job && run.has_new_work(&folder)?;
+            let new_work = if is_job { run.new_work(&folder, |_| true)? } else { NewWork::None };
             if run.is_late() {
-                found.extend(has_new_work.then_some((folder, true)));
+                found.extend((new_work != NewWork::None).then_some((folder, new_work)));
                 return Ok(Jobs { found, is_complete: false });
             }
             if is_job {
-                found.insert(folder, has_new_work);
+                found.insert(folder, new_work);
             } else if depth < MAX_DEPTH && queue.len() < MAX_FOLDERS {
                 queue.extend(listing.folders.into_iter().map(|below| (below, depth + 1)));
             }
         }
+        for folder in run.beside(&found) {
+            let new_work = run.new_work(&folder, is_picture)?;
+            found.extend((new_work != NewWork::None).then_some((folder, new_work)));
+        }
         Ok(Jobs { found, is_complete: true })
     }
+}
+
+fn is_picture(path: &Path) -> bool {
+    Rank::of(path.as_os_str().as_encoded_bytes()) < Rank::Sidecar
 }
 
 impl Run<'_> {
@@ -129,7 +153,7 @@ impl Run<'_> {
             let Ok(kind) = entry.file_type() else { continue };
             let path = entry.path();
             let name = portable(path.strip_prefix(self.top).unwrap_or(&path)).to_vec();
-            let is_wanted = kind.is_dir() || kind.is_file() && Rank::of(&name) < Rank::Other;
+            let is_wanted = kind.is_dir() || kind.is_file();
             if is_wanted
                 && self.search.exclusions.rule(&name, kind.is_dir()).is_none()
                 && !self.search.covered.contains(&path)
@@ -160,9 +184,7 @@ impl Run<'_> {
     }
 
     fn has_known_photos(&mut self, files: &[PathBuf], is_one_enough: bool) -> Result<bool, StoreError> {
-        let photos = Vec::from_iter(
-            files.iter().filter(|path| Rank::of(path.as_os_str().as_encoded_bytes()) < Rank::Sidecar),
-        );
+        let photos = Vec::from_iter(files.iter().filter(|path| is_picture(path)));
         // Spread out, since new exports are often listed together.
         let spread = photos.iter().step_by(photos.len().div_ceil(SAMPLE_PHOTOS).max(1));
         let sample = spread.filter_map(|path| Some((path, path.symlink_metadata().ok()?)));
@@ -184,40 +206,78 @@ impl Run<'_> {
         Ok(false)
     }
 
-    fn has_new_work(&mut self, job: &Path) -> Result<bool, StoreError> {
+    /// The other folders in a folder that holds mostly `jobs`. They are new jobs, or more parts of one, such as `Exports` beside `RAW`.
+    fn beside(&self, jobs: &BTreeMap<PathBuf, NewWork>) -> Vec<PathBuf> {
+        let mut all = Vec::new();
+        for above in BTreeSet::from_iter(jobs.keys().filter_map(|job| job.parent())) {
+            let holds_job = |folder: &PathBuf| {
+                jobs.range(folder.clone()..).next().is_some_and(|(job, _)| job.starts_with(folder))
+            };
+            let (with_jobs, mut others): (Vec<_>, Vec<_>) =
+                self.list(above).folders.into_iter().partition(holds_job);
+            others.retain(|folder| self.list(folder) != Listing::default());
+            if with_jobs.len() >= others.len() {
+                all.extend(others);
+            }
+        }
+        all
+    }
+
+    fn new_work(&mut self, job: &Path, counts: fn(&Path) -> bool) -> Result<NewWork, StoreError> {
         let is_reported = self.search.reported.contains(job);
+        let mut new_work = NewWork::None;
         let mut folders = vec![job.to_owned()];
-        while let Some(folder) = folders.pop() {
+        while let Some(folder) = folders.pop().filter(|_| !self.is_late()) {
             let listing = self.list(&folder);
             folders.extend(listing.folders);
-            for path in listing.files {
-                if self.is_late() {
-                    return Ok(false);
-                }
-                let Ok(meta) = path.symlink_metadata() else { continue };
-                let age = meta.modified().ok().and_then(|time| time.elapsed().ok());
-                let is_read = is_reported || age.is_none_or(|age| age < RECENT);
-                if !self.search.store.has_file_of_length(meta.len())?
-                    || is_read && self.is_known(&path, &meta)? == Some(false)
-                {
-                    return Ok(true);
+            for path in listing.files.iter().filter(|path| counts(path)) {
+                let Some(meta) =
+                    path.symlink_metadata().ok().filter(|meta| meta.len() > 0 && !self.is_late())
+                else {
+                    continue;
+                };
+                let times = Times::at(path, &meta);
+                let is_read = is_reported || age(times.modified_ns) < RECENT;
+                let is_new = !self.search.store.has_file_of_length(meta.len())?
+                    || is_read && self.is_known(path, &meta)? == Some(false);
+                if is_new && age(times.changed_ns).min(age(times.modified_ns)) >= timing().file_overdue {
+                    return Ok(NewWork::Settled);
+                } else if is_new {
+                    new_work = NewWork::Fresh;
                 }
             }
         }
-        Ok(false)
+        Ok(new_work)
     }
 
     /// `None` if the file is not read, such as one that is only in a cloud.
     fn is_known(&mut self, path: &Path, meta: &Metadata) -> Result<Option<bool>, StoreError> {
         let key = (path.to_owned(), meta.len(), meta.modified().ok());
-        let Some(head) = self.heads.get(&key).copied().or_else(|| Content::read_head(path).ok()) else {
+        let Some(reading) = self.readings.get(&key).copied().or_else(|| read(path).ok()) else {
             return Ok(None);
         };
-        if self.heads.len() < MAX_HEADS {
-            self.heads.insert(key, head);
+        if self.readings.len() < MAX_READINGS {
+            self.readings.insert(key, reading);
         }
-        self.search.store.has_file_like(meta.len(), head).map(Some)
+        Ok(Some(match reading {
+            Reading::Head(head) => self.search.store.has_file_like(meta.len(), head)?,
+            Reading::Whole(hash) => !self.search.store.rolls_listing(meta.len(), hash)?.is_empty(),
+        }))
     }
+}
+
+/// An edit of a TIFF or a catalog can keep its length and its beginning. One of a camera's formats does not.
+fn read(path: &Path) -> io::Result<Reading> {
+    if is_photo(split(&portable(path)).1) {
+        Content::read_head(path).map(Reading::Head)
+    } else {
+        Content::read(path).map(|content| Reading::Whole(content.hash))
+    }
+}
+
+/// A time that lies ahead counts by its distance, so that a wrong clock keeps no file fresh.
+fn age(time_ns: i64) -> Duration {
+    Duration::from_millis((time_ns / 1_000_000).abs_diff(wall_millis() as i64))
 }
 
 #[cfg(test)]
