@@ -8,7 +8,7 @@ use safelight_common::clutter::{bin, is_clutter, is_system_folder};
 use safelight_common::{RawPath, blocking};
 use safelight_drive::volumes::mounts::{drive_of, volumes_on};
 use safelight_drive::{FsVolume, Unavailable};
-use safelight_platform::device::Device;
+use safelight_platform::device::{Device, file_system_id};
 use safelight_platform::fs::file::is_mount;
 use safelight_platform::path::canonical;
 use safelight_proto::id::VolumeId;
@@ -28,6 +28,9 @@ struct LastSeen {
     mount: RawPath,
     /// See [`Device::identity`].
     device: String,
+    /// See [`file_system_id`]. Many USB drives have nothing else that is unique.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    file_system: Option<String>,
 }
 
 impl LastSeen {
@@ -43,10 +46,17 @@ impl LastSeen {
         device.is_known() && device.identity(None) == self.device
     }
 
+    /// Whether its own drive is the one that is mounted in its place. Blocks.
+    fn has_its_drive(&self) -> bool {
+        let mount = self.mount.as_path();
+        let has_same_id = self.file_system.is_some() && self.file_system == file_system_id(mount);
+        is_mount(mount) && (has_same_id || Device::of(mount).is_ok_and(|device| self.was_on(&device)))
+    }
+
     /// Searches its drive for the volume. One in a bin or a snapshot is no backup. Blocks.
     fn search(&self, id: VolumeId) -> Option<PathBuf> {
         let mount = self.mount.as_path();
-        if !is_mount(mount) || !self.was_on(&Device::of(mount).ok()?) {
+        if !self.has_its_drive() {
             return None;
         }
         let last = self.folder.as_path();
@@ -61,10 +71,12 @@ impl LastSeen {
     /// What is mounted in its place says about the volume. Blocks.
     fn look(&self, id: VolumeId) -> Option<Unavailable> {
         let (folder, mount) = (self.folder.as_path(), self.mount.as_path());
-        let device = (is_mount(mount) && lacks(folder, id)).then(|| Device::of(mount))?.ok()?;
+        if !is_mount(mount) || !lacks(folder, id) || Device::of(mount).is_err() {
+            return None;
+        }
         // New partitions make it another device. A blank one that takes its name is this drive formatted, or its replacement.
         // Windows gives a letter, which has no parent, to any drive.
-        match self.was_on(&device) || mount.parent().is_some() && is_blank(mount) {
+        match self.has_its_drive() || mount.parent().is_some() && is_blank(mount) {
             // Asked again, since the drive may have been unmounted for a moment.
             true => lacks(folder, id).then_some(Unavailable::Erased),
             false => Some(Unavailable::Displaced(mount.to_owned())),
@@ -90,7 +102,13 @@ pub(super) async fn remember(engine: &Engine, volume: &FsVolume) {
     let (id, dir, device) = (volume.id(), volume.dir().to_owned(), volume.device().identity(None));
     let seen = engine.volumes.ask(&id, move || {
         let folder = canonical(&dir).ok()?;
-        Some(LastSeen { mount: drive_of(&folder).to_owned().into(), folder: folder.into(), device })
+        let file_system = file_system_id(&folder);
+        Some(LastSeen {
+            mount: drive_of(&folder).to_owned().into(),
+            folder: folder.into(),
+            device,
+            file_system,
+        })
     });
     let store = Arc::clone(&engine.store);
     if let Some(seen) = seen.await.flatten()
