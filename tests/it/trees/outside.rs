@@ -43,21 +43,29 @@ fn a_job_on_an_unprotected_drive_counts_from_its_first_edit_until_it_is_protecte
     write(&point, "Jobs/2026 Okafor/Catalog/Okafor.lrcat", b"a catalog");
     write(&point, "Jobs/Rated/RAW/1.xmp", b"5 stars");
     write(&point, "Jobs/Trip/Exports/1.jpg", b"an export");
+    write(&point, "Jobs/Tagged/Okafor/1.jpg", &[photo(1), b"a keyword".to_vec()].concat());
     *master.last_mut().expect("not empty") ^= 1;
     write(&point, "Jobs/Retouched/RAW/1.tif", &master);
     let status = cluster.until("studio", "all are named", |status| {
-        named(status).len() >= 4 && status["not_backed_up"]["under_way"] == 0
+        named(status).len() >= 5 && status["not_backed_up"]["under_way"] == 0
     });
-    assert_eq!(named(&status), ["2026 Okafor", "Rated/RAW", "Retouched/RAW", "Trip/Exports"], "{status:#}");
+    assert_eq!(
+        named(&status),
+        ["2026 Okafor", "Rated/RAW", "Retouched/RAW", "Tagged/Okafor", "Trip/Exports"],
+        "{status:#}"
+    );
     assert_eq!(status["verdict"], "at-risk");
 
     drop(drive);
     write(&jobs, "Next/3.jpg", &photo(3));
     let status =
         cluster.until("studio", "time has passed", |status| status["shoots"].to_string().contains("Next"));
-    assert_eq!(named(&status).len(), 4, "the work is still on the unplugged drive: {status:#}");
+    assert_eq!(named(&status).len(), 5, "the work is still on the unplugged drive: {status:#}");
 
     let _drive = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M");
+    cluster.ask("studio", &words!["watch", "leave-out"]).done();
+    write(&point, "Jobs/Rated/RAW/2.xmp", b"1 star");
+    cluster.until("studio", "later work counts anew", |status| named(status) == ["Rated/RAW"]);
     cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
     cluster.until("studio", "it is backed up", |status| status["verdict"] == "safe");
 }

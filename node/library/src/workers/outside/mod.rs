@@ -23,7 +23,7 @@ use safelight_store::db::folders::FolderId;
 use safelight_store::{Store, StoreError};
 use tokio::sync::watch;
 
-use self::search::{NewWork, Readings, Search, ShootNames};
+use self::search::{Readings, Search, ShootNames};
 use crate::backlog::{Gaps, file_gap};
 use crate::camera_folders::{has_volume, may_be_card};
 use crate::checkout::folder::Folder;
@@ -215,8 +215,9 @@ fn survey(
     }
     // A search that ran out of time proves nothing about the jobs that it did not reach.
     gaps.retain(|path, _| !jobs.is_complete && !jobs.found.contains_key(Path::new(path)));
-    for (job, new_work) in jobs.found.iter().filter(|(_, new_work)| **new_work != NewWork::None) {
-        let gap = Gap { is_under_way: *new_work == NewWork::Fresh, ..file_gap(advice(job), None) };
+    for (job, new_work) in jobs.found.iter().filter(|(_, new_work)| new_work.files > 0) {
+        let gap =
+            Gap { files: new_work.files, is_under_way: !new_work.is_settled, ..file_gap(advice(job), None) };
         gaps.insert(job.display().to_string(), gap);
     }
     Ok(Some(Survey { inlet, gaps, has_jobs: !jobs.found.is_empty() }))

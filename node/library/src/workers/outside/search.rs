@@ -42,25 +42,28 @@ pub enum Reading {
 }
 
 /// The files of a job that the library lacks.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum NewWork {
-    None,
-    /// All were written moments ago. They may be copies in progress, or on a share that another studio watches.
-    Fresh,
-    Settled,
+#[derive(Debug, Clone, Copy, Default)]
+pub struct NewWork {
+    pub files: u64,
+    /// Not all were written moments ago. Those may be copies in progress, or on a share that another studio watches.
+    pub is_settled: bool,
 }
 
-/// The names of the library's shoots, each as its words.
+/// The names of the library's shoots, each as its words. Numbers do not count, since people add and drop dates.
 pub struct ShootNames(HashSet<Vec<String>>);
 
 impl FromIterator<String> for ShootNames {
     fn from_iter<T: IntoIterator<Item = String>>(names: T) -> Self {
-        Self(names.into_iter().map(|name| words(&name)).collect())
+        Self(names.into_iter().map(|name| words(&name)).filter(|words| !words.is_empty()).collect())
     }
 }
 
 impl ShootNames {
-    /// Whether `name` has the name of a shoot in it, as `2026-06 Smith (done)` has `Smith`.
+    fn include(&self, name: &str) -> bool {
+        self.0.contains(&words(name))
+    }
+
+    /// Whether `name` has the name of a shoot in it, as `Smith (done)` has `Smith`.
     fn occur_in(&self, name: &str) -> bool {
         let words = words(name);
         (1..=words.len()).any(|count| words.windows(count).any(|run| self.0.contains(run)))
@@ -68,10 +71,8 @@ impl ShootNames {
 }
 
 fn words(name: &str) -> Vec<String> {
-    name.split(|letter: char| !letter.is_alphanumeric())
-        .filter(|word| !word.is_empty())
-        .map(str::to_lowercase)
-        .collect()
+    let all = name.split(|letter: char| !letter.is_alphanumeric());
+    all.filter(|word| !word.chars().all(char::is_numeric)).map(str::to_lowercase).collect()
 }
 
 pub struct Search<'a> {
@@ -114,9 +115,9 @@ impl Search<'_> {
             let Some((folder, depth)) = queue.pop_front() else { break };
             let listing = run.list(&folder);
             let is_job = depth > 0 && run.is_job(&folder, &listing)?;
-            let new_work = if is_job { run.new_work(&folder, |_| true)? } else { NewWork::None };
+            let new_work = if is_job { run.new_work(&folder, |_| true)? } else { NewWork::default() };
             if run.is_late() {
-                found.extend((new_work != NewWork::None).then_some((folder, new_work)));
+                found.extend((new_work.files > 0).then_some((folder, new_work)));
                 return Ok(Jobs { found, is_complete: false });
             }
             if is_job {
@@ -127,7 +128,7 @@ impl Search<'_> {
         }
         for folder in run.beside(&found) {
             let new_work = run.new_work(&folder, is_picture)?;
-            found.extend((new_work != NewWork::None).then_some((folder, new_work)));
+            found.extend((new_work.files > 0).then_some((folder, new_work)));
         }
         Ok(Jobs { found, is_complete: true })
     }
@@ -164,19 +165,22 @@ impl Run<'_> {
         listing
     }
 
-    /// A folder with the name of a shoot needs one of the library's photos, in it or a level below. Any other needs a majority, so
-    /// that a folder of downloads is no job.
+    /// A folder with the name of a shoot needs any photo, in it or a level below: keywords may have changed them all. One that only
+    /// mentions a shoot needs one of the library's photos. Any other needs a majority, so that a folder of downloads is no job.
     fn is_job(&mut self, folder: &Path, listing: &Listing) -> Result<bool, StoreError> {
         if self.search.reported.contains(folder) {
             return Ok(true);
         }
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
-        let is_named = self.search.shoots.occur_in(&name);
-        if self.has_known_photos(&listing.files, is_named)? {
-            return Ok(true);
+        if !self.search.shoots.occur_in(&name) {
+            return self.has_known_photos(&listing.files, false);
         }
-        for below in listing.folders.iter().filter(|_| is_named).take(SAMPLE_PHOTOS) {
-            if self.has_known_photos(&self.list(below).files, true)? {
+        let is_namesake = self.search.shoots.include(&name);
+        let below = Vec::from_iter(listing.folders.iter().take(SAMPLE_PHOTOS).map(|below| self.list(below)));
+        for Listing { files, .. } in [listing].into_iter().chain(&below) {
+            if is_namesake && files.iter().any(|path| is_picture(path))
+                || self.has_known_photos(files, true)?
+            {
                 return Ok(true);
             }
         }
@@ -225,7 +229,7 @@ impl Run<'_> {
 
     fn new_work(&mut self, job: &Path, counts: fn(&Path) -> bool) -> Result<NewWork, StoreError> {
         let is_reported = self.search.reported.contains(job);
-        let mut new_work = NewWork::None;
+        let mut new_work = NewWork::default();
         let mut folders = vec![job.to_owned()];
         while let Some(folder) = folders.pop().filter(|_| !self.is_late()) {
             let listing = self.list(&folder);
@@ -240,10 +244,10 @@ impl Run<'_> {
                 let is_read = is_reported || age(times.modified_ns) < RECENT;
                 let is_new = !self.search.store.has_file_of_length(meta.len())?
                     || is_read && self.is_known(path, &meta)? == Some(false);
-                if is_new && age(times.changed_ns).min(age(times.modified_ns)) >= timing().file_overdue {
-                    return Ok(NewWork::Settled);
-                } else if is_new {
-                    new_work = NewWork::Fresh;
+                if is_new {
+                    new_work.files += 1;
+                    new_work.is_settled |=
+                        age(times.changed_ns).min(age(times.modified_ns)) >= timing().file_overdue;
                 }
             }
         }
@@ -289,6 +293,7 @@ mod tests {
         let shoots = ShootNames::from_iter(["Smith Wedding".to_owned(), "Ng".to_owned()]);
         assert!(shoots.occur_in("2026-06_smith-wedding (done)"));
         assert!(shoots.occur_in("NG"));
+        assert!(shoots.include("2026-06 smith wedding") && !shoots.include("Smith Wedding (done)"));
         assert!(!shoots.occur_in("Smith"));
         assert!(!shoots.occur_in("Longing"));
     }
