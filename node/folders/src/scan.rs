@@ -299,7 +299,7 @@ fn unreadable(why: &'static str) -> Found {
 }
 
 /// Whether its name shows a photo, a film, a sidecar or a part of a catalog.
-fn is_work(path: &[u8]) -> bool {
+pub fn is_work(path: &[u8]) -> bool {
     Rank::of(path) <= Rank::Sidecar || package(path).is_some()
 }
 

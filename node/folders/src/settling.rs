@@ -8,7 +8,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use safelight_core::files::split;
 use safelight_proto::journal::FileItem;
 
-use crate::disk::Found;
+use crate::disk::{Found, Stat};
 use crate::scan::Scan;
 use crate::tree::{Path, package};
 
@@ -37,6 +37,8 @@ pub struct Reading {
 pub struct Pending {
     /// Changes with every write.
     pub mark: u64,
+    /// `None` unless it is a file.
+    pub stat: Option<Stat>,
     pub first_seen_ms: u64,
     pub last_changed_ms: u64,
     pub is_settled: bool,
@@ -61,6 +63,7 @@ impl Settling {
                 Some(same) if same.mark == mark => same,
                 other => Pending {
                     mark,
+                    stat: scan.stat(path),
                     was_blank: other.as_ref().is_some_and(|other| other.was_blank),
                     first_seen_ms: other.map_or(now_ms, |other| other.first_seen_ms),
                     last_changed_ms: now_ms,

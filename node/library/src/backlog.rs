@@ -81,7 +81,7 @@ impl BacklogDoc {
 /// A gap of one file that needs the owner.
 pub fn file_gap(reason: impl Into<Notice>, shoot: Option<&str>) -> Gap {
     let (reason, shoot) = (reason.into(), shoot.map(normal_name));
-    Gap { files: 1, reason, shoot, is_under_way: false, is_left_out: false, mark: None }
+    Gap { files: 1, reason, shoot, is_under_way: false, is_left_out: false, mark: None, samples: Vec::new() }
 }
 
 /// Shortens a hash to the size of a [gap's mark](Gap::mark).

@@ -48,13 +48,20 @@ pub fn of_cameras(folder: &Path) -> Vec<PathBuf> {
 
 /// Whether the drive mounted at `folder` shows any sign of being a camera's card. Blocks.
 pub fn may_be_card(folder: &Path) -> bool {
-    let upper = |path: &Path| label(path).to_uppercase();
-    let top = folder.read_dir().into_iter().flatten().take(MAX_TOP_NAMES).flatten();
-    let is_sign = |name: String| name == PHOTOS || CLIP_ENDINGS.iter().any(|ending| name.ends_with(ending));
-    !of_cameras(folder).is_empty()
-        || OTHER_FOLDERS.iter().any(|name| folder.join(name).is_dir())
-        || LABELS.iter().any(|label| upper(folder).starts_with(label))
-        || top.map(|entry| upper(&entry.path())).any(is_sign)
+    let name = label(folder).to_uppercase();
+    LABELS.iter().any(|label| name.starts_with(label)) || !made_by_cameras(folder).is_empty()
+}
+
+/// The folders and clips at the top of `drive` that a camera may have made. Blocks.
+pub fn made_by_cameras(drive: &Path) -> Vec<PathBuf> {
+    let top = drive.read_dir().into_iter().flatten().take(MAX_TOP_NAMES).flatten().map(|entry| entry.path());
+    let signs = top.filter(|path| is_sign(&label(path).to_uppercase()));
+    let others = OTHER_FOLDERS.iter().map(|name| drive.join(name)).filter(|folder| folder.is_dir());
+    of_cameras(drive).into_iter().chain(others).chain(signs).collect()
+}
+
+fn is_sign(name: &str) -> bool {
+    name == PHOTOS || CLIP_ENDINGS.iter().any(|ending| name.ends_with(ending))
 }
 
 /// Whether a backup lies at the top of the drive or in a folder there. A backup drive may also hold the copy of a card. Blocks.

@@ -34,6 +34,8 @@ fn a_job_on_an_unprotected_drive_counts_from_its_first_edit_until_it_is_protecte
         write(&top, "RAW/2.jpg", &photo(2));
         write(&top, "RAW/1.xmp", b"3 stars");
     }
+    write(&point, "DCIM/100CANON/1.jpg", &photo(1));
+    write(&point, "DCIM/100CANON/9.jpg", &photo(9));
     write(&point, "Downloads/1.jpg", &photo(1));
     (2..5).for_each(|number| write(&point, &format!("Downloads/{number}.jpg"), &[number; 5000]));
     cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
@@ -68,4 +70,45 @@ fn a_job_on_an_unprotected_drive_counts_from_its_first_edit_until_it_is_protecte
     cluster.until("studio", "later work counts anew", |status| named(status) == ["Rated/RAW"]);
     cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
     cluster.until("studio", "it is backed up", |status| status["verdict"] == "safe");
+}
+
+#[test]
+fn work_that_leaves_with_its_folder_before_it_is_stored_counts_until_it_is_protected() {
+    let cluster = Cluster::easily_safe();
+    let jobs = cluster.place("Jobs");
+    let archive = cluster.place("Archive");
+    write(&jobs, "Okafor/1.jpg", b"a photo");
+    fs::create_dir_all(&archive).expect("made");
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    cluster.until("studio", "it is backed up", |status| status["verdict"] == "safe");
+
+    // An open catalog waits for as long as its lock is there.
+    let names = ["Moved", "Renamed", "Culled", "Deleted"];
+    for name in names {
+        write(&jobs, &format!("{name}/{name}.lrcat.lock"), b"locked");
+        write(&jobs, &format!("{name}/{name}.lrcat"), name.as_bytes());
+    }
+    let waiting =
+        || cluster.ask("studio", &words!["watch", "list"]).done()["folders"][0]["tally"]["waiting"].clone();
+    cluster.until("studio", "the catalogs wait", |_| waiting() == names.len());
+    fs::rename(jobs.join("Moved"), archive.join("Moved (done)")).expect("moved");
+    fs::rename(jobs.join("Renamed"), jobs.join("Smith")).expect("renamed");
+    fs::remove_file(jobs.join("Culled/Culled.lrcat")).expect("culled");
+    fs::remove_dir_all(jobs.join("Deleted")).expect("deleted");
+    let status = cluster.until("studio", "two are missed", |status| departed(status).len() >= 2);
+    assert_eq!(departed(&status), ["Deleted", "Moved"]);
+    assert_eq!(status["verdict"], "at-risk");
+
+    cluster.ask("studio", &words!["watch", "add", archive, "--shoot-per-folder"]).done();
+    cluster.until("studio", "the moved one is found", |status| departed(status) == ["Deleted"]);
+    cluster.ask("studio", &words!["watch", "leave-out"]).done();
+    cluster.until("studio", "the owner has answered", |status| status["verdict"] == "safe");
+}
+
+fn departed(status: &Value) -> Vec<&str> {
+    let gaps = status["not_backed_up"]["named"].as_array().into_iter().flatten();
+    let gone = gaps.filter(|gap| gap["reason"].as_str().is_some_and(|why| why.contains("moved or deleted")));
+    let mut names = Vec::from_iter(gone.filter_map(|gap| gap["path"].as_str()?.rsplit(['/', '\\']).next()));
+    names.sort_unstable();
+    names
 }

@@ -57,6 +57,17 @@ pub struct Gap {
     /// Changes with each write to the file, where that is known.
     #[serde(default)]
     pub mark: Option<u64>,
+    /// For a folder that was moved away, some files by which it is recognised.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub samples: Vec<Sample>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Sample {
+    /// Begins with the name of the folder.
+    pub path: Vec<u8>,
+    pub bytes: u64,
+    pub modified_ns: i64,
 }
 
 impl Store {

@@ -17,6 +17,7 @@ use safelight_drive::volumes::timeout::Line;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_folders::exclude::Exclusions;
 use safelight_platform::device::{file_system_id, mounted};
+use safelight_platform::fs::access::GUARDS_HOME_FOLDERS;
 use safelight_platform::path::real;
 use safelight_store::db::backlog::{Gap, Inlet};
 use safelight_store::db::folders::FolderId;
@@ -25,7 +26,7 @@ use tokio::sync::watch;
 
 use self::search::{Readings, Search, ShootNames};
 use crate::backlog::{Gaps, file_gap};
-use crate::camera_folders::{has_volume, may_be_card};
+use crate::camera_folders::made_by_cameras;
 use crate::checkout::folder::Folder;
 use crate::context::Library;
 use crate::shoots::all_shoots;
@@ -186,7 +187,7 @@ struct Survey {
     has_jobs: bool,
 }
 
-/// Returns `None` for a memory card, and for a drive that left during the search. Blocks.
+/// Returns `None` for a drive that left during the search. Blocks.
 fn survey(
     library: &Library,
     top: &Path,
@@ -194,9 +195,6 @@ fn survey(
     covered: &[PathBuf],
     readings: &mut Readings,
 ) -> Result<Option<Survey>, Failure> {
-    if may_be_card(top) && !has_volume(top) {
-        return Ok(None);
-    }
     let store = &library.engine.store;
     let drive_id = file_system_id(top);
     let name = drive_id.clone().unwrap_or_else(|| top.display().to_string());
@@ -205,7 +203,8 @@ fn survey(
     let search = Search {
         store,
         shoots,
-        covered: covered.iter().cloned().chain(recorded_tops(store)?).collect(),
+        // A card's own verdict accounts for its camera folders. A photo drive can have those, too, so the rest is searched.
+        covered: covered.iter().cloned().chain(recorded_tops(store)?).chain(made_by_cameras(top)).collect(),
         reported: gaps.keys().map(PathBuf::from).collect(),
         exclusions: Exclusions::new(&WatchSettings::of(store).patterns_of(top)).unwrap_or_default(),
     };
@@ -238,8 +237,7 @@ fn roots() -> BTreeSet<PathBuf> {
     let home = std::env::home_dir().map(|home| real(&home));
     let is_system_drive = |mount: &PathBuf| home.as_ref().is_some_and(|home| home.starts_with(mount));
     let drives = mounted().into_iter().filter(|mount| !is_system_drive(mount));
-    // A Mac would ask the owner for access to each of Desktop, Documents and Downloads.
-    drives.chain(home.clone().filter(|home| home.parent().is_some() && !cfg!(target_os = "macos"))).collect()
+    drives.chain(home.clone().filter(|home| home.parent().is_some() && !GUARDS_HOME_FOLDERS)).collect()
 }
 
 fn advice(job: &Path) -> Notice {

@@ -5,6 +5,7 @@
 mod account;
 mod cards;
 mod catalogs;
+mod departed;
 mod gathered;
 mod gathering;
 mod links;

@@ -216,6 +216,7 @@ impl Watcher {
         self.counts.extend(std::mem::take(&mut scan.counts));
         self.within = Some(scan.open.clone());
         self.report_inner_drives(&drive, &scan).await?;
+        self.report_departures(&drive, &scan).await?;
         self.settling.observe(&scan, self.now_ms(), timing().file_settled.as_millis() as u64);
         let (mut due, scan) = (self.settling.due(&scan), Arc::new(scan));
         due.retain(|path| scan.stat(path).is_some_and(|stat| !is_paused(stat, scan.record(path))));
@@ -244,6 +245,7 @@ impl Watcher {
             self.note_damage(next).await?;
         }
         self.report(&drive, &scan, &next.map(|next| next.done).unwrap_or_default(), course).await;
+        self.end_departures(&drive, &scan).await;
         self.pace.files = self.totals().0 as u32;
         self.pace.note(!self.failed.is_empty(), hears_all.map(|_| cost));
         if cost > timing().folder_pause {

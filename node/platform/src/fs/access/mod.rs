@@ -17,6 +17,9 @@ pub struct Account {
     pub group: u32,
 }
 
+/// Whether the system asks the owner before a program may list her Desktop, Documents or Downloads.
+pub const GUARDS_HOME_FOLDERS: bool = cfg!(target_os = "macos");
+
 /// Whether the privacy settings of a Mac have refused something.
 pub fn is_closed_for_privacy(error: &io::Error) -> bool {
     sys::is_closed_for_privacy(error)

@@ -1,0 +1,172 @@
+//! Work that left a protected folder before it was stored, as when a job is moved to a photo drive right after an export.
+//!
+//! A single file that vanishes was culled. If its folder went with it, the work may be anywhere, so it stays a gap until a protected
+//! folder has it, or the owner leaves it out.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::ErrorKind;
+use std::ops::ControlFlow;
+
+use safelight_common::{Failure, Notice, wall_millis};
+use safelight_folders::disk::Stat;
+use safelight_folders::scan::{Scan, is_work};
+use safelight_folders::tree::{Path, ancestors, is_within, last_name, package, parent, path_of};
+use safelight_store::db::backlog::{Gap, Inlet, Sample};
+
+use super::watcher::Watcher;
+use crate::backlog::{Gaps, file_gap};
+use crate::checkout::drive::Drive;
+use crate::checkout::folder::Folder;
+
+/// Begins the name of each departure's inlet.
+const PREFIX: &str = "departed ";
+const DEPARTED: &str = "this folder was moved or deleted before its latest files were backed up. If you moved it, protect the folder \
+    that holds it now";
+/// The number of files by which a folder is recognised.
+const MAX_SAMPLES: usize = 16;
+/// Further departures share one gap, which only the owner can end.
+const MAX_DEPARTURES: usize = 256;
+/// FAT rounds modification times to two seconds.
+const TIME_TOLERANCE_NS: i64 = 2_000_000_000;
+
+/// The unstored files of each folder that is gone.
+type Departures = BTreeMap<Path, Vec<Sample>>;
+
+impl Watcher {
+    /// Reports the pending files that left with their folder. Call it before `settling` forgets them.
+    pub async fn report_departures(&self, drive: &Drive, scan: &Scan) -> Result<(), Failure> {
+        let vanished = self.vanished_work(drive, scan);
+        if vanished.is_empty() {
+            return Ok(());
+        }
+        let at = drive.clone();
+        let departures = self.folder.with(move |folder| unstored(folder, by_gone_folder(&at, vanished)));
+        let backlog = &self.folder.library.backlog;
+        for (top, mut samples) in departures.await? {
+            let files = samples.len() as u64;
+            let now_ms = wall_millis();
+            let mut path = drive.at(&top).display().to_string();
+            let mut inlet = Inlet::Drive(format!("{PREFIX}{now_ms} {path}"));
+            samples.truncate(MAX_SAMPLES);
+            if backlog.inlets().into_iter().filter(is_departure).count() >= MAX_DEPARTURES {
+                path = drive.top.display().to_string();
+                inlet = Inlet::Drive(format!("{PREFIX}{path}"));
+                samples.clear();
+            }
+            let reason = Notice::from(DEPARTED).coded("folder-departed");
+            let gap = Gap { files, samples, mark: Some(now_ms), ..file_gap(reason, None) };
+            backlog.report(vec![(inlet, Gaps::from([(path, gap)]))]).await;
+        }
+        Ok(())
+    }
+
+    /// The pending photos, sidecars and catalogs that `scan` no longer has, and that were not moved within the folder.
+    fn vanished_work(&self, drive: &Drive, scan: &Scan) -> Vec<(Path, Stat)> {
+        let pending = self.settling.0.iter().filter_map(|(path, pending)| Some((path, pending.stat?)));
+        let mut vanished = Vec::from_iter(pending.filter(|(path, stat)| {
+            !scan.found.contains_key(*path) && stat.bytes > 0 && is_work(path) && !scan.is_unseen(path)
+        }));
+        if vanished.is_empty() {
+            return Vec::new();
+        }
+        // By name alone, since a file may have been half written at the last scan.
+        let arrived = scan.changed.iter().filter(|path| !self.settling.0.contains_key(*path));
+        let arrived = arrived.filter(|path| scan.stat(path).is_some());
+        let arrived = BTreeSet::from_iter(arrived.map(|path| last_name(path)));
+        let gaps = self.folder.library.backlog.gaps(&self.folder.inlet());
+        let held = self.folder.shared.held.lock().clone();
+        vanished.retain(|(path, _)| {
+            let is_left_out =
+                gaps.get(&drive.at(path).display().to_string()).is_some_and(|gap| gap.is_left_out);
+            let has_copy = self.gathered.of(path).is_some()
+                || self.settling.reading(path).is_some_and(|read| read.is_stored || read.is_known);
+            !(arrived.contains(last_name(path)) || is_left_out || has_copy || held.contains(*path))
+        });
+        vanished.into_iter().map(|(path, stat)| (path.clone(), stat)).collect()
+    }
+
+    /// Ends the departures that this folder accounts for now. Call it after the files of `scan` are counted as pending or recorded.
+    pub async fn end_departures(&self, drive: &Drive, scan: &Scan) {
+        let backlog = &self.folder.library.backlog;
+        let mut open = backlog.inlets();
+        open.retain(is_departure);
+        if open.is_empty() {
+            return;
+        }
+        let mut by_name = BTreeMap::<_, Vec<_>>::new();
+        for path in &scan.changed {
+            by_name.entry(last_name(path)).or_default().extend(scan.stat(path).map(|stat| (path, stat)));
+        }
+        let is_here = |sample: &Sample| {
+            let mut namesakes = by_name.get(last_name(&sample.path)).into_iter().flatten();
+            namesakes.any(|(path, stat)| {
+                is_same(sample, stat.bytes, stat.modified_ns) || is_later(sample, &drive.at(path), stat)
+            })
+        };
+        open.retain(|inlet| {
+            backlog.gaps(inlet).values().all(|gap| gap.is_left_out || gap.samples.iter().any(is_here))
+        });
+        backlog.close(|inlet| open.contains(inlet)).await;
+    }
+}
+
+fn is_departure(inlet: &Inlet) -> bool {
+    matches!(inlet, Inlet::Drive(name) if name.starts_with(PREFIX))
+}
+
+/// Whether a file with the name of `sample` is a copy of it.
+fn is_same(sample: &Sample, bytes: u64, modified_ns: i64) -> bool {
+    sample.bytes == bytes && sample.modified_ns.abs_diff(modified_ns) <= TIME_TOLERANCE_NS as u64
+}
+
+/// Whether the file at `path` is `sample` in its moved folder, edited or copied since.
+fn is_later(sample: &Sample, path: &std::path::Path, stat: &Stat) -> bool {
+    path.ends_with(crate::checkout::drive::as_path(&sample.path))
+        && stat.modified_ns >= sample.modified_ns.saturating_sub(TIME_TOLERANCE_NS)
+}
+
+/// Groups files by the outermost folder that went with them, and drops those whose folder is still there. Blocks.
+fn by_gone_folder(drive: &Drive, vanished: Vec<(Path, Stat)>) -> Departures {
+    let mut is_gone = BTreeMap::new();
+    let mut departures = Departures::new();
+    for (path, stat) in &vanished {
+        let top = ancestors(path).rev().find(|folder| {
+            *is_gone.entry(*folder).or_insert_with(|| {
+                drive.at(folder).symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound)
+            })
+        });
+        // Programs add and remove folders inside their catalogs.
+        let Some(top) = top.filter(|top| package(top).is_none_or(|own| is_within(own, top))) else {
+            continue;
+        };
+        let from_top = path[parent(top).len()..].strip_prefix(b"/").unwrap_or(path);
+        let sample = Sample { path: from_top.to_vec(), bytes: stat.bytes, modified_ns: stat.modified_ns };
+        departures.entry(top.to_vec()).or_default().push(sample);
+    }
+    departures
+}
+
+/// Drops the files that some protected folder has recorded: they were moved there, or only their permissions had changed. Blocks.
+fn unstored(folder: &Folder, mut departures: Departures) -> Result<Departures, Failure> {
+    if departures.is_empty() {
+        return Ok(departures);
+    }
+    let names = departures.values().flatten().map(|sample| (last_name(&sample.path).to_vec(), Vec::new()));
+    let mut recorded = BTreeMap::from_iter(names);
+    for protected in Folder::all(&folder.library) {
+        folder.store().each_record(protected.id, |key, item| {
+            if let Some((states, file)) = recorded.get_mut(last_name(path_of(key))).zip(item.file()) {
+                states.push((file.bytes, file.modified_ns));
+            }
+            ControlFlow::Continue(())
+        })?;
+    }
+    departures.retain(|_, samples| {
+        samples.retain(|sample| {
+            let states = &recorded[last_name(&sample.path)];
+            !states.iter().any(|(bytes, modified_ns)| is_same(sample, *bytes, *modified_ns))
+        });
+        !samples.is_empty()
+    });
+    Ok(departures)
+}
