@@ -99,6 +99,9 @@ fn late_work_comes(is_restored: bool) {
     cluster.stop("friend");
     cluster.ask("studio", &words!["rule", "set", "2-1-1"]).done();
     cluster.ask("studio", &words!["lost", "friend"]).json();
+    let exports = cluster.place("Exports");
+    fs::create_dir_all(&exports).expect("made");
+    cluster.ask("studio", &words!["watch", "add", exports, "--shoot", "Exports"]).done();
     write(&work, "Smith/notes.txt", b"of Monday and Tuesday");
     write(&work, "Jones/1.jpg", b"a later job");
     (1..=3).for_each(|at| write(&work, &format!("Smith/{at}.xmp"), format!("of photo {at}").as_bytes()));
@@ -108,6 +111,7 @@ fn late_work_comes(is_restored: bool) {
     cluster.stop("cloud");
     cluster.burn("studio");
     fs::remove_dir_all(&work).expect("burnt");
+    fs::remove_dir_all(&exports).expect("burnt");
 
     cluster.start("friend");
     let recover =
@@ -142,6 +146,7 @@ fn late_work_comes(is_restored: bool) {
     cluster.introduce("cloud", "new");
     let question = if is_restored { "5 files are missing" } else { "8 files are missing" };
     cluster.until("new", "she is asked again", |status| warns(status, question));
+    cluster.until("new", "the later set-up is applied", |status| warns(status, "Exports was not found here"));
     // A moment can arrive before the lists of its files.
     cluster
         .until("new", "all is back", |_| cluster.ask("new", &words!["working", "restore"]).code == Some(0));

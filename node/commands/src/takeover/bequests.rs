@@ -1,7 +1,7 @@
-//! The moments of the former studio's folders that those here go on from. Later ones can turn up after the takeover, for example on
-//! a vault that was off.
+//! The moments of the former studio's folders that those here go on from. Later ones, and a later set-up, can turn up after the
+//! takeover, for example on a vault that was off.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,8 +19,9 @@ use safelight_proto::id::NodeId;
 use safelight_proto::journal::Subject;
 use serde::{Deserialize, Serialize};
 
+use super::apply::{self, Taken};
 use super::folders::FormerFolder;
-use super::{KEY, Kept};
+use super::{KEY, Kept, TAKEN, TakeoverDoc, setup_moment, setup_of};
 use crate::withdrawn::change_document;
 
 /// The pause after a run is so many times as long as the run.
@@ -32,12 +33,16 @@ pub(super) struct Passed {
     studio: [u8; 32],
     /// Each by its history and id.
     moments: BTreeSet<([u8; 16], u64)>,
+    /// The same for the set-up, or zeros if there was none. Earlier versions did not record it.
+    #[serde(default)]
+    setup: Option<([u8; 16], u64)>,
 }
 
 impl Passed {
-    pub(super) fn new(studio: NodeId, folders: &[(&History, Mark)]) -> Self {
+    pub(super) fn new(studio: NodeId, folders: &[(&History, Mark)], all: &[History]) -> Self {
         let moments = folders.iter().map(|(history, mark)| (history.id.0, mark.id)).collect();
-        Self { studio: studio.0, moments }
+        let setup = setup_moment(all, studio, None).map(|(history, moment)| (history.0, moment));
+        Self { studio: studio.0, moments, setup: Some(setup.unwrap_or_default()) }
     }
 }
 
@@ -77,10 +82,14 @@ impl Worker for LateMoments {
         }
         let (all, is_whole) = checked_histories(engine, move |history| history.studio == studio).await?;
         let mut folders = folders_at(&all, u64::MAX);
-        let now = Passed::new(studio, &folders);
+        let now = Passed::new(studio, &folders, &all);
         folders.retain(|(history, mark)| !before.moments.contains(&(history.id.0, mark.id)));
-        if is_whole && !folders.is_empty() {
+        let has_later_setup = before.setup.is_some() && before.setup != now.setup;
+        if is_whole && (has_later_setup || !folders.is_empty()) {
             bequeath(engine, &folders).await?;
+            if has_later_setup {
+                apply_later_setup(&self.0, studio, &all).await?;
+            }
             with_store(engine, move |store| {
                 FormerFolder::all(store).iter().try_for_each(|former| former.pass_bequest_on(store))?;
                 change_document(store, KEY, |kept: &mut Option<Kept>| {
@@ -97,4 +106,30 @@ impl Worker for LateMoments {
     fn pause(cost: Duration) -> Duration {
         timing().pause(timing().debounce, cost * PAUSE_FACTOR)
     }
+}
+
+/// Takes over the folders and settings of a set-up that arrived late, so that no folder of that studio stays unknown here.
+async fn apply_later_setup(library: &Library, studio: NodeId, all: &[History]) -> Result<(), Failure> {
+    let engine = &library.engine;
+    let parts = setup_of(engine, all, studio, None).await?;
+    let mut by_studio: BTreeMap<String, Taken> = engine.store.document(TAKEN);
+    let mut taken = by_studio.remove(&studio.to_string()).unwrap_or_default();
+    let mut late = TakeoverDoc::default();
+    apply::settings(library, &parts, &mut taken, &mut late).await?;
+    library.watches.changed.raise();
+    with_store(engine, move |store| {
+        change_document(store, TAKEN, |all: &mut BTreeMap<String, Taken>| {
+            _ = all.insert(studio.to_string(), taken)
+        })?;
+        let Some(mut done) = TakeoverDoc::last(store) else { return Ok(()) };
+        late.taken.retain(|part| !done.taken.contains(part));
+        late.to_do.retain(|advice| !done.to_do.contains(advice));
+        done.taken.append(&mut late.taken);
+        done.to_do.append(&mut late.to_do);
+        done.working_folder = late.working_folder.or(done.working_folder);
+        change_document(store, KEY, |kept: &mut Option<Kept>| {
+            *kept = kept.take().map(|before| Kept::new(before.at_ms, done, before.passed));
+        })
+    })
+    .await
 }

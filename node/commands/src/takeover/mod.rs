@@ -17,6 +17,7 @@ pub(crate) mod visiting;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use safelight_common::{Explain, Failure, Notice, Outcome, Reporter, Step, notice, wall_millis};
 use safelight_engine::Engine;
@@ -30,7 +31,7 @@ use safelight_library::journal::{PREDECESSORS, checked_histories, lineage, succe
 use safelight_library::listing::as_of::AsOf;
 use safelight_library::store::with_store;
 use safelight_library::watches::WatchSettings;
-use safelight_proto::id::NodeId;
+use safelight_proto::id::{HistoryId, NodeId};
 use safelight_proto::journal::Subject;
 use safelight_proto::record::Leaver;
 use safelight_store::Store;
@@ -53,6 +54,8 @@ const KEY: &str = "takeover";
 const TAKEN: &str = "taken-over";
 /// Pages show that for 30 days.
 pub(crate) const SHOWN_MS: u64 = 30 * 24 * 3600 * 1000;
+/// How long a takeover waits for records that are on their way.
+const SYNC_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Takes over the set-up of another studio.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -94,6 +97,12 @@ struct Kept {
 }
 
 impl Kept {
+    fn new(at_ms: u64, done: TakeoverDoc, passed: Option<Passed>) -> Self {
+        let steps = done.to_do.iter().map(|advice| advice.steps().cloned().collect()).collect();
+        let notices = done.to_do.iter().map(Notice::to_stored).collect();
+        Self { at_ms, done, steps, notices, passed }
+    }
+
     /// The last one, unless that was long ago.
     fn recent(store: &Store) -> Option<Self> {
         store.document::<Option<Self>>(KEY).filter(|kept| wall_millis() < kept.at_ms + SHOWN_MS)
@@ -156,6 +165,12 @@ impl Takeover {
     pub(crate) async fn run(&self, heir: Heir<'_>) -> Result<TakeoverDoc, Failure> {
         let engine = &heir.library.engine;
         let me = heir.library.engine.me;
+        // A computer that has just joined may have the folders' histories before the set-up. If that comes later still, `LateMoments`
+        // applies it.
+        engine
+            .core
+            .until(SYNC_TIMEOUT, |node| node.has_synced_with_all() && node.missing_catalogs() == 0)
+            .await?;
         let (all, is_whole) = checked_histories(engine, move |history| {
             history.studio != me && history.subject != Subject::Names
         })
@@ -175,12 +190,10 @@ impl Takeover {
         done.working_folder =
             working.map(|(history, _)| String::from_utf8_lossy(&history.folder).into_owned());
         bequeath(engine, &folders).await?;
-        let passed = (self.as_of.is_none() && !self.stolen).then(|| Passed::new(studio, &folders));
+        let passed = (self.as_of.is_none() && !self.stolen).then(|| Passed::new(studio, &folders, &all));
         let latest = setup_of(engine, &all, studio, None).await?;
         self.apply(heir, studio, parts, &latest, &mut done).await?;
-        let steps = done.to_do.iter().map(|advice| advice.steps().cloned().collect()).collect();
-        let notices = done.to_do.iter().map(Notice::to_stored).collect();
-        let kept = Kept { at_ms: wall_millis(), done: done.clone(), steps, notices, passed };
+        let kept = Kept::new(wall_millis(), done.clone(), passed);
         with_store(engine, move |store| {
             succeed(store, &former).and_then(|()| store.keep_document(KEY, &kept))
         })
@@ -298,12 +311,13 @@ async fn setup_of(
     studio: NodeId,
     as_of: Option<AsOf>,
 ) -> Result<Parts, Failure> {
-    let own = all.iter().filter(|history| (history.studio, history.subject) == (studio, Subject::Setup));
-    let Some((id, number)) = latest_at(own, AsOf::millis(as_of)).map(|(history, mark)| (history.id, mark.id))
-    else {
-        return Ok(Parts::default());
-    };
+    let Some((id, number)) = setup_moment(all, studio, as_of) else { return Ok(Parts::default()) };
     with_store(engine, move |store| Parts::open(store, store.tree(id, number)?)).await
+}
+
+fn setup_moment(all: &[History], studio: NodeId, as_of: Option<AsOf>) -> Option<(HistoryId, u64)> {
+    let own = all.iter().filter(|history| (history.studio, history.subject) == (studio, Subject::Setup));
+    latest_at(own, AsOf::millis(as_of)).map(|(history, mark)| (history.id, mark.id))
 }
 
 fn predecessors(parts: &Parts) -> impl Iterator<Item = NodeId> + use<> {
