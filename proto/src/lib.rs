@@ -6,6 +6,8 @@
 pub mod id;
 // Shared domain types: roles, sites, media and redundancy rules.
 pub mod vocabulary;
+// How records name the drives below a volume.
+pub mod drive_identity;
 
 // Size and count limits for untrusted input.
 pub mod limit;

@@ -131,6 +131,7 @@ fn another_site(topology: &safelight_core::place::Topology) -> VolumeView {
         used: 0,
         also_at: Default::default(),
         same_drive_as: Default::default(),
+        maybe_same_drive_as: Default::default(),
         domain: None,
         host: None,
         trust_declared: true,

@@ -379,6 +379,7 @@ pub fn view(drive: &Drive, machines: &[Machine]) -> VolumeView {
         used: 0,
         also_at: Default::default(),
         same_drive_as: Default::default(),
+        maybe_same_drive_as: Default::default(),
         domain: None,
         host: None,
         trust_declared: true,

@@ -149,6 +149,7 @@ impl Case {
             used: 0,
             also_at: Default::default(),
             same_drive_as: Default::default(),
+            maybe_same_drive_as: Default::default(),
             domain: None,
             host: None,
             trust_declared: true,

@@ -196,6 +196,7 @@ fn added(
             site,
             also_at: visited.get(&host).cloned().unwrap_or_default(),
             same_drive_as: Default::default(),
+            maybe_same_drive_as: Default::default(),
             media: new.media,
             free: new.free,
             used: 0,

@@ -11,6 +11,7 @@
 
 // What there is, and how it fails together.
 mod topology;
+pub(crate) use topology::drives_of;
 pub use topology::{Collision, Topology, VolumeView};
 
 mod loss;

@@ -256,6 +256,7 @@ impl WhatIf<'_> {
                 used: 0,
                 also_at: Default::default(),
                 same_drive_as: Default::default(),
+                maybe_same_drive_as: Default::default(),
                 domain: None,
                 host: None,
                 trust_declared: true,

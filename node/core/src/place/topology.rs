@@ -33,6 +33,8 @@ pub struct VolumeView {
     pub domain: Option<String>,
     /// Volumes of other machines that were found on the same drive or share.
     pub same_drive_as: BTreeSet<VolumeId>,
+    /// Those that may be: one of the two is on a share, which the other's machine may serve.
+    pub maybe_same_drive_as: BTreeSet<VolumeId>,
     /// Identity of its machine, where known. Sites that share a machine count as one.
     pub host: Option<String>,
     /// Take the declarations as they are, whatever `domain` and `host` say.
@@ -330,7 +332,8 @@ fn group_by_drive(volumes: &[VolumeView], place_of: &[usize], with_unclear: bool
         if !drives.is_empty() {
             on_machine.entry(machine).or_default().push(at);
         }
-        let others = volume.same_drive_as.iter();
+        let others =
+            volume.same_drive_as.iter().chain(volume.maybe_same_drive_as.iter().filter(|_| with_unclear));
         let others = others.filter_map(|id| volumes.binary_search_by_key(id, |other| other.id).ok());
         found_together.extend(others.map(|other| [at, other]));
         for drive in drives {
@@ -361,7 +364,7 @@ fn group_by_drive(volumes: &[VolumeView], place_of: &[usize], with_unclear: bool
 }
 
 /// The drives that a volume's domain names.
-fn drives_of(domain: &str) -> Vec<&str> {
+pub(crate) fn drives_of(domain: &str) -> Vec<&str> {
     domain.strip_prefix("disk ").map_or_else(|| vec![domain], |drives| drives.split('+').collect())
 }
 

@@ -30,6 +30,7 @@ fn volume(n: usize, site: usize, media: usize, free: u64) -> VolumeView {
         used: 0,
         also_at: Default::default(),
         same_drive_as: Default::default(),
+        maybe_same_drive_as: Default::default(),
         domain: None,
         host: None,
         trust_declared: true,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use safelight_proto::drive_identity::{ANY_SERVER, server};
 use safelight_proto::vocabulary::Media;
 
 use super::{Device, Identity, weakest};
@@ -75,13 +76,13 @@ impl Device {
             address.split(['/', '\\']).next().unwrap_or_default().rsplit('@').next().unwrap_or_default();
         let host = host.trim_end_matches(':').to_lowercase();
         // One server may be reached by its name and by its address, and nothing here tells that. So shares count as one.
-        let shares = Identity { text: "a server".to_owned(), unique: false };
+        let shares = Identity { text: ANY_SERVER.to_owned(), unique: false };
         Self {
             media: Some(Media::Nas),
             volatile: false,
             filesystem,
             disks: BTreeSet::new(),
-            drives: [Identity { text: format!("server {host}"), unique: true }, shares].into(),
+            drives: [Identity { text: server(&host), unique: true }, shares].into(),
             unseen: false,
         }
     }

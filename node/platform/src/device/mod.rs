@@ -20,6 +20,7 @@ use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use safelight_proto::drive_identity::digits;
 use safelight_proto::limit;
 use safelight_proto::vocabulary::Media;
 
@@ -111,12 +112,6 @@ impl Device {
 fn weakest(media: impl Iterator<Item = Media>) -> Option<Media> {
     let media: Vec<Media> = media.collect();
     [Media::Usb, Media::Hdd, Media::Ssd].into_iter().find(|medium| media.contains(medium))
-}
-
-/// Eight digits for a text: serial numbers are nobody's business, and have any length.
-fn digits(text: &str) -> String {
-    let hash = blake3::derive_key("safelight drive identity v1", text.as_bytes());
-    hash.iter().take(4).map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Bytes of a file system.

@@ -309,7 +309,7 @@ impl Pool {
 fn alike(old: &Topology, new: &Topology) -> bool {
     fn rough(view: &VolumeView) -> impl PartialEq + use<'_> {
         let VolumeView { id, node, role, site, also_at, media, domain, host, trust_declared, .. } = view;
-        let drive = (domain, &view.same_drive_as);
+        let drive = (domain, &view.same_drive_as, &view.maybe_same_drive_as);
         (id, node, role, site, also_at, media, drive, host, trust_declared, view.free.checked_ilog2())
     }
     let same = |a: &VolumeView, b: &VolumeView| rough(a) == rough(b);
@@ -350,6 +350,7 @@ mod tests {
                 used: 0,
                 also_at: Default::default(),
                 same_drive_as: Default::default(),
+                maybe_same_drive_as: Default::default(),
                 domain: None,
                 host: None,
                 trust_declared: true,

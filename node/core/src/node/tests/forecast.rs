@@ -124,6 +124,7 @@ fn a_newcomer_helps_as_foreseen() {
         used: 0,
         also_at: Default::default(),
         same_drive_as: Default::default(),
+        maybe_same_drive_as: Default::default(),
         domain: None,
         host: None,
         trust_declared: true,

@@ -200,6 +200,7 @@ fn a_new_drive_relieves_a_full_one() {
         used: 0,
         also_at: Default::default(),
         same_drive_as: Default::default(),
+        maybe_same_drive_as: Default::default(),
         domain: None,
         host: None,
         trust_declared: true,

@@ -200,6 +200,7 @@ pub(super) fn really_safe(world: &World, seed: u8) -> bool {
         used: 0,
         also_at: Default::default(),
         same_drive_as: Default::default(),
+        maybe_same_drive_as: Default::default(),
         domain: None,
         host: None,
         trust_declared: true,

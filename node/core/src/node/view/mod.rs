@@ -29,6 +29,7 @@ pub(crate) mod repairs;
 mod replacement;
 mod retirement;
 pub(crate) mod rolls;
+mod shares;
 mod sightings;
 pub(crate) mod supply;
 pub(crate) mod survey;

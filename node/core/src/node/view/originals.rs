@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use safelight_proto::id::VolumeId;
 use safelight_proto::vocabulary::{Media, Rule};
 
+use super::shares::Mounted;
 use crate::node::state::State;
 use crate::place::{RollView, Topology, VolumeView, evaluate};
 
@@ -63,10 +64,12 @@ impl State {
         const FOLDER: VolumeId = VolumeId([0xff; VolumeId::LEN]);
         let own = topology.volumes().iter().filter(|view| view.node == self.id());
         let Some(own) = own.max_by_key(|view| view.host.is_some()) else { return topology.clone() };
+        let folder = Mounted { on: own.node, site: &own.site, device, is_known_share: false };
         let with = topology.with_volume(VolumeView {
             id: FOLDER,
             domain: Some(device.into()),
             same_drive_as: BTreeSet::new(),
+            maybe_same_drive_as: self.servers(&self.visited_sites()).volumes_below(&folder),
             ..own.clone()
         });
         Topology::new(topology.volumes().iter().filter(|view| !with.share_a_drive(FOLDER, view.id)).cloned())

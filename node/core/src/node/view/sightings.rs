@@ -9,6 +9,7 @@ use safelight_proto::limit;
 use safelight_proto::record::VolumeInfo;
 use safelight_proto::vocabulary::{Media, Site};
 
+use super::shares::Mounted;
 use crate::node::state::State;
 
 /// The evidence about places and drives that concerns several volumes. It is computed once for all their views.
@@ -18,6 +19,8 @@ pub(crate) struct Observations {
     pub visited: BTreeMap<NodeId, BTreeSet<Site>>,
     /// For each volume, those of other computers on the same drive or share. The record of either is enough.
     pub same_drive: BTreeMap<VolumeId, BTreeSet<VolumeId>>,
+    /// The same for a share and the volumes of a member that may be its server.
+    pub maybe_same_drive: BTreeMap<VolumeId, BTreeSet<VolumeId>>,
 }
 
 impl State {
@@ -43,7 +46,24 @@ impl State {
                 }
             }
         }
-        Observations { visited: self.visited_sites(), same_drive }
+        let visited = self.visited_sites();
+        let servers = self.servers(&visited);
+        let mut maybe_same_drive: BTreeMap<VolumeId, BTreeSet<VolumeId>> = BTreeMap::new();
+        for (host, info) in manifest.each_volume().filter(|(_, info)| !info.trust_declared) {
+            let site = manifest.site_of(info, &host).filter(|_| self.volume_counts(&info.volume));
+            let Some(site) = site else { continue };
+            let is_known_share = self.is_share(&host, info);
+            for other in servers.volumes_below(&Mounted {
+                on: host,
+                site: &site,
+                device: &info.device,
+                is_known_share,
+            }) {
+                maybe_same_drive.entry(info.volume).or_default().insert(other);
+                maybe_same_drive.entry(other).or_default().insert(info.volume);
+            }
+        }
+        Observations { visited, same_drive, maybe_same_drive }
     }
 
     /// The silent drives that this studio should look for: they count at another place, and can be carried here.

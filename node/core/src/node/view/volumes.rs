@@ -175,7 +175,10 @@ impl State {
         }
         let site = self.manifest().site_of(info, &host)?;
         let same_drive_as = observed.same_drive.get(&info.volume).cloned().unwrap_or_default();
-        for (other_host, other) in same_drive_as.iter().filter_map(|other| self.manifest().volume(other)) {
+        let maybe_same_drive_as = observed.maybe_same_drive.get(&info.volume).cloned().unwrap_or_default();
+        for (other_host, other) in
+            same_drive_as.union(&maybe_same_drive_as).filter_map(|other| self.manifest().volume(other))
+        {
             also_at.extend(self.manifest().site_of(other, &other_host).filter(|other| *other != site));
         }
         Some(VolumeView {
@@ -186,6 +189,7 @@ impl State {
             site,
             also_at,
             same_drive_as,
+            maybe_same_drive_as,
             media: info.media,
             free: if takes { free_on(info) } else { 0 },
             used: if takes { info.capacity.saturating_sub(free_on(info)) } else { 0 },

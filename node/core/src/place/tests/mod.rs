@@ -35,6 +35,7 @@ pub fn volume(n: u8, at: &str, media: Media, free: u64) -> VolumeView {
         used: 0,
         also_at: Default::default(),
         same_drive_as: Default::default(),
+        maybe_same_drive_as: Default::default(),
         domain: None,
         host: None,
         trust_declared: false,

@@ -6,6 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use rustix::fs::{major, minor};
+use safelight_proto::drive_identity;
 
 use super::mounts::{Mount, Mounts};
 
@@ -88,7 +89,10 @@ impl System<'_> {
                 // One server may be mounted by its name and by its address.
                 let address = mount.option("addr").map(str::to_lowercase);
                 below.names.extend(
-                    address.into_iter().chain([server(&mount.source)]).map(|s| format!("server {s}")),
+                    address
+                        .into_iter()
+                        .chain([server(&mount.source)])
+                        .map(|host| drive_identity::server(&host)),
                 );
             }
             _ if mount.source.starts_with("/dev/") => {

@@ -1,0 +1,198 @@
+//! Shares whose server may be a member. A NAS often runs a vault and serves files from the same disks, and no computer can see that:
+//! the one that mounts the share knows only the server's name or address.
+
+use core::net::IpAddr;
+use std::collections::{BTreeMap, BTreeSet};
+
+use safelight_proto::drive_identity::{ANY_SERVER, digits, server};
+use safelight_proto::id::{NodeId, VolumeId};
+use safelight_proto::record::VolumeInfo;
+use safelight_proto::vocabulary::{Media, Site};
+
+use crate::node::state::State;
+use crate::place::drives_of;
+
+/// What systems add to the name of a computer on the local network.
+const LOCAL_SUFFIXES: [&str; 3] = ["", ".local", "._smb._tcp.local"];
+
+/// The members that may serve files, with what a share of theirs would be known by.
+#[derive(Debug, Default)]
+pub(crate) struct Servers(Vec<Server>);
+
+#[derive(Debug)]
+struct Server {
+    node: NodeId,
+    is_vault: bool,
+    sites: BTreeSet<Site>,
+    /// Names and private addresses. At another site they belong to another computer.
+    local: BTreeSet<String>,
+    global: BTreeSet<String>,
+    /// With the name that the owner gave to each one's drive.
+    volumes: Vec<(VolumeId, Option<String>)>,
+}
+
+/// A volume or folder that may be on a share.
+pub(crate) struct Mounted<'a> {
+    pub on: NodeId,
+    pub site: &'a Site,
+    pub device: &'a str,
+    pub is_known_share: bool,
+}
+
+impl Servers {
+    /// The volumes of other computers whose drives `mounted` may lie on. A vault at its site is assumed to be its server, since names
+    /// and addresses often do not match, as in a container. Drives that the owner has named differently are apart.
+    pub(crate) fn volumes_below(&self, mounted: &Mounted<'_>) -> BTreeSet<VolumeId> {
+        if self.0.is_empty() {
+            return BTreeSet::new();
+        }
+        let drives = drives_of(mounted.device);
+        let has = |names: &BTreeSet<String>| drives.iter().any(|drive| names.contains(*drive));
+        let any_server = format!("?{}", digits(ANY_SERVER));
+        let is_share = mounted.is_known_share || drives.contains(&any_server.as_str());
+        let servers = self.0.iter().filter(|server| server.node != mounted.on).filter(|server| {
+            let is_local = server.sites.contains(mounted.site);
+            has(&server.global) || is_local && (has(&server.local) || is_share && server.is_vault)
+        });
+        let own_name = drive_name(mounted.device);
+        let is_apart = |name: &Option<String>| own_name.is_some() && name.is_some() && *name != own_name;
+        servers
+            .flat_map(|server| &server.volumes)
+            .filter(|(_, name)| !is_apart(name))
+            .map(|(id, _)| *id)
+            .collect()
+    }
+}
+
+impl State {
+    /// `visited` is [`State::visited_sites`].
+    pub(crate) fn servers(&self, visited: &BTreeMap<NodeId, BTreeSet<Site>>) -> Servers {
+        let manifest = self.manifest();
+        let mut by_host: BTreeMap<NodeId, Vec<_>> = BTreeMap::new();
+        for (host, info) in manifest.each_volume() {
+            let is_own_drive = info.bucket.is_none() && !self.is_share(&host, info);
+            // A drive that is kept at another site is not what its computer serves.
+            let is_attached = info.absent == 0 || info.site.is_none();
+            if is_own_drive && is_attached && !info.trust_declared && self.volume_counts(&info.volume) {
+                by_host.entry(host).or_default().push((info.volume, drive_name(&info.device)));
+            }
+        }
+        let describe = |(node, volumes)| {
+            let info = manifest.node(&node);
+            let mut local = BTreeSet::new();
+            let mut global = BTreeSet::new();
+            for address in info.iter().flat_map(|info| &info.addresses).filter_map(|text| ip_of(text)) {
+                let names = if is_private(address) { &mut local } else { &mut global };
+                names.insert(digits(&server(&address.to_string())));
+            }
+            let name = self.name_of(&node).to_lowercase();
+            local.extend(LOCAL_SUFFIXES.map(|suffix| digits(&server(&format!("{name}{suffix}")))));
+            let mut sites = visited.get(&node).cloned().unwrap_or_default();
+            sites.extend(manifest.stands_at(&node));
+            Server { node, is_vault: !self.is_studio(&node), sites, local, global, volumes }
+        };
+        Servers(by_host.into_iter().map(describe).collect())
+    }
+
+    /// A vault calls its own disks `nas`. A studio says that of a share.
+    pub(crate) fn is_share(&self, host: &NodeId, info: &VolumeInfo) -> bool {
+        info.media == Media::Nas && self.is_studio(host)
+    }
+}
+
+fn drive_name(device: &str) -> Option<String> {
+    drives_of(device).into_iter().find(|drive| drive.starts_with('=')).map(str::to_owned)
+}
+
+/// The address in `/ip4/10.0.0.2/tcp/4001`. A relay's address is not the member's, and every computer has a loopback address.
+fn ip_of(multiaddress: &str) -> Option<IpAddr> {
+    let address: IpAddr = multiaddress.split('/').nth(2)?.parse().ok()?;
+    (!address.is_loopback() && !multiaddress.contains("/p2p-circuit")).then_some(address)
+}
+
+fn is_private(address: IpAddr) -> bool {
+    match address {
+        IpAddr::V4(v4) => v4.is_private() || v4.is_link_local(),
+        IpAddr::V6(v6) => v6.is_unicast_link_local(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use safelight_proto::record::{Admit, Body, NodeInfo};
+    use safelight_proto::vocabulary::Role;
+
+    use super::*;
+    use crate::node::state::testing::{AUTHORITY, Fixture, STUDIO, id, volume, volume_info};
+    use crate::place::Collision;
+    use crate::settings::Settings;
+
+    const OTHER: u8 = 3;
+
+    fn put_on(fixture: &mut Fixture, member: u8, media: Media, device: &str) {
+        let Body::Volume(info) = volume_info(member, media) else { unreachable!() };
+        let host = member.to_string();
+        fixture.receive(
+            member,
+            VolumeInfo { device: device.into(), host, trust_declared: false, ..*info }.into(),
+        );
+    }
+
+    fn share_of(name: &str) -> String {
+        format!("disk {}", digits(&server(name)))
+    }
+
+    /// The studio, and a computer called `diskstation` at `address`.
+    fn beside(role: Role, site: &str, address: &str) -> Fixture {
+        let mut fixture = Fixture::new(Settings::default());
+        let site = Site::new(site).expect("a valid name");
+        fixture.receive(AUTHORITY, Body::Admit(Admit { node: id(OTHER), role, site }));
+        let addresses = vec![format!("/ip4/{address}/tcp/4001")];
+        fixture
+            .receive(OTHER, NodeInfo { name: "DiskStation".into(), addresses, ..NodeInfo::default() }.into());
+        put_on(&mut fixture, OTHER, Media::Hdd, "disk own");
+        fixture
+    }
+
+    fn collisions(fixture: &Fixture) -> Vec<Collision> {
+        fixture.state.topology_of(|_, _| true).collisions()
+    }
+
+    #[test]
+    fn a_share_counts_as_one_with_the_drives_of_a_member_that_may_serve_it() {
+        for (role, site, address, mounted_from, is_one) in [
+            (Role::Vault, "studio", "172.17.0.2", "10.0.0.5", true),
+            (Role::Studio, "studio", "10.0.0.5", "10.0.0.5", true),
+            (Role::Studio, "studio", "10.0.0.5", "diskstation.local", true),
+            (Role::Vault, "office", "100.64.0.5", "100.64.0.5", true),
+            (Role::Studio, "studio", "10.0.0.6", "10.0.0.5", false),
+            (Role::Vault, "office", "10.0.0.5", "10.0.0.5", false),
+        ] {
+            let mut fixture = beside(role, site, address);
+            put_on(&mut fixture, STUDIO, Media::Nas, &share_of(mounted_from));
+            let expected = is_one.then(|| Collision::Unclear(vec![volume(STUDIO), volume(OTHER)]));
+            assert_eq!(collisions(&fixture), Vec::from_iter(expected), "{role:?} {site} {mounted_from}");
+        }
+    }
+
+    #[test]
+    fn the_owner_tells_a_share_from_a_vault_by_naming_both_drives() {
+        let mut fixture = beside(Role::Vault, "studio", "10.0.0.6");
+        put_on(&mut fixture, STUDIO, Media::Nas, &format!("{}+=share", share_of("10.0.0.5")));
+        assert_eq!(collisions(&fixture).len(), 1);
+        put_on(&mut fixture, OTHER, Media::Hdd, "disk =vault+own");
+        assert_eq!(collisions(&fixture), []);
+    }
+
+    #[test]
+    fn originals_on_a_share_are_not_apart_from_the_vault_on_its_server() {
+        let mut fixture = beside(Role::Vault, "studio", "10.0.0.5");
+        put_on(&mut fixture, STUDIO, Media::Ssd, "disk inside");
+        let drives = fixture.state.topology_of(|_, _| true);
+        let is_apart =
+            |device: &str| fixture.state.apart_from(&drives, device).volume(volume(OTHER)).is_some();
+        assert!(!is_apart(&share_of("10.0.0.5")));
+        assert!(!is_apart(&format!("{}+?{}", share_of("unknown"), digits(ANY_SERVER))));
+        assert!(is_apart("disk photos"));
+    }
+}
