@@ -37,7 +37,7 @@ const PREFIX: &str = "jobs on ";
 /// The pause after a search is so many times as long as the search, up to [`LONGEST_PAUSE`].
 const PAUSE_FACTOR: u32 = 100;
 /// A drive without jobs is searched so many times less often, unless a protected folder changes.
-const QUIET_FACTOR: u32 = 5;
+const QUIET_FACTOR: u32 = 20;
 const LONGEST_PAUSE: Duration = Duration::from_secs(600);
 
 pub struct OutsideJobs {
