@@ -81,6 +81,7 @@ pub fn expect_card(notifier: &Notifier, store: &Store, StoredCard { shoot, conte
             files,
             places: Some(contents.places),
             suspects: contents.suspects,
+            sources: contents.sources,
             taken_in: wall_millis(),
             safe_since: None,
         });
@@ -133,7 +134,8 @@ async fn cards(app: &Arc<App>, now: u64) -> Result<Vec<Card>, Failure> {
             None => files_of(&app.engine, card.shoot_ids(), card.taken_in).await?,
         };
         // Only complete cards are waited for.
-        let contents = CardContents { places, is_complete: true, suspects: card.suspects };
+        let contents =
+            CardContents { places, is_complete: true, suspects: card.suspects, sources: card.sources };
         // A card is judged again and again until its message arrives, which must not list a bucket each time.
         let verdict = drives::asked_at(card.taken_in, judge(&app.library, contents)).await?;
         judged.insert(card.number, verdict.may_format());

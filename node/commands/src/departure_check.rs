@@ -14,6 +14,7 @@ use safelight_proto::record::Leaver;
 use crate::app::App;
 use crate::guests::document::GuestsDoc;
 use crate::links::recall;
+use crate::overview::leavers::KEPT_FOR_OWN_ORIGINALS;
 use crate::status::{Shoots, snapshot};
 use crate::takeover::handover::Handover;
 
@@ -52,7 +53,10 @@ impl Worker for Departure {
         // In a move, the new computer learns of guests from the handover, and has to see this one retired to fetch its last changes.
         let keeps_guests = Handover::of(&self.app).is_none()
             && GuestsDoc::of(&self.app.hosting).await.guests.iter().any(|guest| guest.is_needed);
-        let has_backlog = workers::has_backlog(&self.app.library) || !is_all_withdrawn || keeps_guests;
+        let warnings = snapshot(&self.app, Shoots::None).await?.warnings;
+        let keeps_originals = warnings.iter().any(|warning| warning.code() == KEPT_FOR_OWN_ORIGINALS);
+        let has_backlog =
+            workers::has_backlog(&self.app.library) || !is_all_withdrawn || keeps_guests || keeps_originals;
         let busy_at = self.busy_at.filter(|_| !has_backlog).unwrap_or_else(Instant::now);
         self.busy_at = Some(busy_at);
         if has_backlog || busy_at.elapsed() >= timing().departure_lull {
@@ -61,8 +65,8 @@ impl Worker for Departure {
         Ok(Next::Within(timing().due_check.active))
     }
 
-    fn pause(_cost: Duration) -> Duration {
-        timing().due_check.active
+    fn pause(cost: Duration) -> Duration {
+        timing().pause(timing().due_check.active, cost * PAUSE_FACTOR)
     }
 }
 

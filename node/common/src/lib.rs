@@ -47,7 +47,7 @@ pub use crate::hours::{Gate, Hours, NotHours};
 pub use crate::notice::Notice;
 pub use crate::outcome::{Document, Exit, Outcome};
 pub use crate::pause::Pause;
-pub use crate::places::{CardContents, Places, ReadingId};
+pub use crate::places::{CardContents, Places, ReadingId, Sources};
 pub use crate::random::{Token, random};
 pub use crate::reporter::{DEFAULT_TIMEOUT, Progress, Report, Reporter, Reports};
 pub use crate::runtime::{blocking, catch_panic};

@@ -1,8 +1,9 @@
 //! A set of files, each named by a roll and its place in that roll's catalog. It holds no names, so it may be stored in plain.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 
-use safelight_proto::id::RollId;
+use safelight_proto::id::{Hash, RollId};
 use safelight_proto::limit::ENTRIES_MAX;
 use serde::{Deserialize, Serialize};
 
@@ -18,6 +19,26 @@ pub struct CardContents {
     pub is_complete: bool,
     /// The readings that looked damaged. The owner may accept them later.
     pub suspects: Vec<ReadingId>,
+    pub sources: Sources,
+}
+
+/// The cards and folders that an ingest has read, by digests of their paths.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sources(BTreeSet<[u8; 32]>);
+
+impl Sources {
+    pub fn new(paths: impl IntoIterator<Item = PathBuf>) -> Self {
+        Self(paths.into_iter().map(|path| digest(&path)).collect())
+    }
+
+    /// Whether formatting them would destroy the file at `path`.
+    pub fn hold(&self, path: &Path) -> bool {
+        path.ancestors().any(|above| self.0.contains(&digest(above)))
+    }
+}
+
+fn digest(path: &Path) -> [u8; 32] {
+    Hash::of(path.components().collect::<PathBuf>().as_os_str().as_encoded_bytes()).0
 }
 
 /// Identifies one reading of one file, without revealing its name.

@@ -141,3 +141,24 @@ fn the_retirement_of_a_vault_can_be_taken_back() {
     assert_eq!(added.done()["volumes"][0]["state"], "ok");
     cluster.until("studio", "it stays", |status| !is_retired(status));
 }
+
+#[test]
+fn a_computer_is_not_retired_while_its_originals_are_a_copy() {
+    let mut cluster = laptop();
+    let jobs = cluster.place("Jobs");
+    protect(&cluster, &jobs);
+    cluster.join_studio("new", &["usb"]);
+    cluster.start("new");
+    cluster.until_online("studio", 3);
+    cluster.ask("studio", &words!["retire", "studio"]).done();
+    let has_retired_computer = |status: &Value| column(&status["nodes"], "state").contains(&"retired".into());
+    cluster.until("studio", "its drives are empty", |status| {
+        has_retired_drive(status) && warns(status, "This computer is still needed: the originals in")
+    });
+    let status = cluster.until("new", "it waits, too", |status| {
+        has_retired_drive(status) && warns(status, "studio cannot go yet")
+    });
+    assert!(!has_retired_computer(&status) && !has_retired_computer(&cluster.status("studio")), "{status:#}");
+    cluster.ask("studio", &words!["watch", "remove", jobs]).done();
+    cluster.until("new", "it may go", has_retired_computer);
+}

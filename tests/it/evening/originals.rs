@@ -339,3 +339,15 @@ fn a_card_is_cleared_after_one_of_its_folders_and_then_all_of_it() {
         assert_eq!(take(&card)["safe_to_format"], true);
     }
 }
+
+#[test]
+fn a_card_that_is_protected_is_not_its_own_third_copy() {
+    let cluster = laptop();
+    let card = cluster.place("card");
+    protect(&cluster, &card);
+    let ingest = words!["ingest", card, "--shoot", "Adams", "--wait", "safe"];
+    let kept = cluster.ask("studio", &ingest).json();
+    assert_eq!(kept["safe_to_format"], false, "{kept:#}");
+    work_in(&cluster, "studio", &cluster.place("work"));
+    assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
+}

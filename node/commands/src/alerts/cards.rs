@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_common::{Places, ReadingId};
+use safelight_common::{Places, ReadingId, Sources};
 use safelight_proto::id::ShootId;
 use serde::{Deserialize, Serialize};
 
@@ -27,6 +27,8 @@ pub struct Card {
     /// The readings that looked damaged.
     #[serde(default)]
     pub suspects: Vec<ReadingId>,
+    #[serde(default)]
+    pub sources: Sources,
     /// When it was taken in, milliseconds since 1970.
     pub taken_in: u64,
     /// When it was first safe to format.

@@ -144,6 +144,7 @@ fn document(concern: &Concern) -> ConcernDoc {
         | Cause::MayHoldWorkOf { .. }
         | Cause::InventoryUnknown(_)
         | Cause::LeaverUnconfirmed
+        | Cause::ProtectsOriginals { .. }
         | Cause::HostsGuests
         | Cause::FoldersNotMoved
         | Cause::ChangesNotMoved => ("other", "something needs your attention"),

@@ -16,6 +16,9 @@ use super::local::Local;
 use super::moves::Moves;
 use super::volumes::{Erasure, drive_name};
 
+/// The code of the warning that this computer cannot go because of its originals.
+pub const KEPT_FOR_OWN_ORIGINALS: &str = "computer-kept-for-originals";
+
 /// The decisions on all drives and computers that are leaving. Only those with a clearance are listed as retired.
 pub struct Leavers {
     pub drives: BTreeMap<VolumeId, Erasure>,
@@ -50,6 +53,11 @@ impl Leavers {
             all.warnings.extend(erasure.reasons().iter().filter(|_| node.answers(&volume)).cloned());
             all.drives.insert(volume, erasure);
         }
+        if node.manifest().is_retired(&Leaver::Node(node.id())) {
+            let own = Action::WipeComputer { computer: node.id(), evidence, succession: None };
+            let refusal = safety::clear(node, health, own).err();
+            all.warnings.extend(refusal.and_then(|refusal| kept_for_own_originals(gathered, &refusal)));
+        }
         let members = node.manifest().members().iter().map(|(id, _)| *id);
         for computer in members.filter(|id| node.condition(id) == Some(Condition::Retired)) {
             // Only the handover tells the new computer of the old one's guests. The steps of the move explain that refusal.
@@ -72,6 +80,20 @@ impl Leavers {
     pub fn may_erase(&self, volume: &VolumeId) -> bool {
         matches!(self.drives.get(volume), Some(Erasure::Cleared))
     }
+}
+
+fn kept_for_own_originals(gathered: &Gathered, refusal: &Refusal) -> Option<Notice> {
+    let folder = refusal.causes().find_map(|cause| match cause {
+        Cause::ProtectsOriginals { folder } => Some(folder),
+        _ => None,
+    })?;
+    let advice = notice!(
+        "This computer is still needed: the originals in {} are one of your copies. Do not wipe it. To move them, run `{}` on your \
+         new computer, and then confirm the move here. If you accept one copy less, stop protecting that folder",
+        gathered.folders.paths[folder],
+        Step::Takeover
+    );
+    Some(advice.coded(KEPT_FOR_OWN_ORIGINALS))
 }
 
 fn holds_more_than_shards(refusal: &Refusal) -> bool {
@@ -186,7 +208,7 @@ fn unconfirmed_leavers(node: &Node) -> impl Iterator<Item = Notice> {
     others.filter(|id| manifest.is_retired(&Leaver::Node(**id)) && node.may_have_backlog(id)).map(|id| {
         notice!(
             "leaver-unconfirmed",
-            "{} cannot go yet: it may have files that are not backed up, deliveries to withdraw, or guests. Keep \
+            "{} cannot go yet: it may have files that are not backed up, originals, deliveries to withdraw, or guests. Keep \
              it on. If this stays, look on that computer: {}",
             public(&node.name_of(id)),
             Step::Status.there()

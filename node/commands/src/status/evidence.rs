@@ -18,6 +18,7 @@ use crate::guests::evidence::guests_as_evidence;
 use crate::overview::buckets::LiveBuckets;
 use crate::overview::evidence::Gathered;
 use crate::overview::orphans;
+use crate::takeover::handover;
 use crate::unreadable;
 
 /// Call this before looking at the shoots. A file moves from an upload or the backlog into a shoot, and its path from the store into
@@ -68,6 +69,7 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
             &library.backlog.suspects(),
         )
         .await?,
+        is_handed_over: engine.store.document::<Option<[u8; 32]>>(handover::KEY).is_some(),
     };
     Ok(Gathered {
         computer,

@@ -177,6 +177,7 @@ impl Concern {
             | Cause::MayHoldWorkOf { .. }
             | Cause::InventoryUnknown(_)
             | Cause::LeaverUnconfirmed
+            | Cause::ProtectsOriginals { .. }
             | Cause::HostsGuests
             | Cause::FoldersNotMoved
             | Cause::ChangesNotMoved => true,

@@ -182,6 +182,10 @@ pub enum Cause {
     InventoryUnknown(VolumeId),
     /// The computer has not confirmed that the library has all of its files.
     LeaverUnconfirmed,
+    /// The computer protects a folder whose originals count as a copy, and no other takes that over.
+    ProtectsOriginals {
+        folder: usize,
+    },
     /// The computer keeps backups for guests.
     HostsGuests,
     /// Some folders of the old computer have not fully arrived on the one that replaces it.

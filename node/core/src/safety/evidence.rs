@@ -46,6 +46,8 @@ pub struct Computer {
     pub guests: Vec<Guest>,
     /// The external drives of this studio's leaving volumes. Another computer may have used them, too.
     pub shared_drives: BTreeMap<VolumeId, SharedDrive>,
+    /// The owner has handed this computer over to another, which fetches its folders and says when it may be wiped.
+    pub is_handed_over: bool,
 }
 
 impl Computer {
@@ -71,6 +73,7 @@ impl Computer {
             has_orphaned_bucket: false,
             guests: Vec::new(),
             shared_drives: BTreeMap::new(),
+            is_handed_over: false,
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Whether a drive may be erased, or a computer wiped: nothing in its inventory may be needed.
 //!
 //! The inventory of a drive is its shards, the originals and unstored files in its folders, its guests' shards, and what other
-//! computers keep on it. A computer's inventory adds its backlog and the buckets that it hosts.
+//! computers keep on it. A computer's inventory adds its backlog, all its originals and the buckets that it hosts.
 
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::Leaver;
@@ -50,6 +50,12 @@ pub(super) fn of_computer(
         succession.is_some_and(|succession| succession.old_has_guests)
     };
     causes.extend(hosts_guests.then_some(Cause::HostsGuests));
+    if computer == node.id() && !evidence.computer.is_handed_over {
+        let folders = 0..evidence.computer.folders.len();
+        let needed =
+            folders.filter(|folder| holds_needed_originals(node, evidence, &evidence.drives.lately, *folder));
+        causes.extend(needed.map(|folder| Cause::ProtectsOriginals { folder }));
+    }
 
     let Some(succession) = succession else { return blocking(causes) };
     causes.extend((!succession.has_last_changes).then_some(Cause::ChangesNotMoved));
@@ -80,7 +86,7 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
     let staying = &evidence.drives.lately;
     let is_on_drive = |location: &Location| shares_drive(node, drives, location, volume);
     // Originals and guests stay where they are when only the backup folder on the system drive is retired. When the whole computer
-    // leaves, its originals go with it on purpose.
+    // leaves, `of_computer` accounts for its originals.
     let is_retired_alone = node.manifest().is_retired(&Leaver::Volume(volume));
     let goes_with_drive =
         |location: &Location| is_retired_alone && !location.is_system_drive && is_on_drive(location);

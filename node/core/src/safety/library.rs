@@ -70,6 +70,7 @@ pub fn assess(node: &Node, evidence: &Evidence) -> Assessment {
         folders: _,
         guests: _,
         shared_drives: _,
+        is_handed_over: _,
     } = evidence.computer;
     let shoots = assess_shoots(node, evidence);
     let of_shoots = shoots.iter().filter_map(ShootAssessment::concern).max_by_key(|worst| worst.severity);

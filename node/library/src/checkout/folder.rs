@@ -219,6 +219,8 @@ impl Folder {
                 && last.born_ns == place::born_ns(&top)
                 && last.seen_ms.abs_diff(wall_millis()) < SEEN_MS
                 && place::is_at(last)
+                // A disk without a serial number gets another identity when it is plugged in again.
+                && last.device.as_ref() == Some(&place::device_of(&top))
         };
         let place = match last.clone().filter(is_recent) {
             Some(place) => place,

@@ -154,15 +154,19 @@ fn compare_birth(last: &Place, top: &Path, drive: Sameness) -> Sameness {
     }
 }
 
+/// The present identity of the disks below `top`, as volumes have it in their records.
+pub fn device_of(top: &Path) -> String {
+    Device::of(top).map_or_else(|_| UNKNOWN_DEVICE.into(), |device| device.identity(None))
+}
+
 pub fn describe(top: &Path) -> Place {
     let drive = drive_of(top);
-    let device = Device::of(top).ok();
     Place {
         top: top.to_owned().into(),
         drive: drive.to_owned().into(),
         drive_id: Some(DriveId::new(file_system_id(top))),
-        is_share: device.as_ref().is_some_and(|device| device.media == Some(Media::Nas)),
-        device: Some(device.map_or_else(|| UNKNOWN_DEVICE.into(), |device| device.identity(None))),
+        is_share: Device::of(top).is_ok_and(|device| device.media == Some(Media::Nas)),
+        device: Some(device_of(top)),
         born_ns: born_ns(top),
         drive_born_ns: born_ns(drive),
         seen_ms: wall_millis(),

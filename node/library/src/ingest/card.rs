@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use safelight_common::units::sample;
-use safelight_common::{CardContents, Content, Failure, Notice, Places, Verdict, notice};
+use safelight_common::{CardContents, Content, Failure, Notice, Places, Sources, Verdict, notice};
 use safelight_core::node::Node;
 use safelight_core::safety::{self, Action, Card, Cause, Clearance, DriveCheck, Intake, Refusal, card_rolls};
 use safelight_engine::Engine;
@@ -139,7 +139,7 @@ pub fn reliance(names: &[String]) -> Option<Notice> {
 /// Judges a card as it is now.
 pub async fn judge(library: &Library, mut card: CardContents) -> Result<CardVerdict, Failure> {
     let intake = intake(&card, &library.backlog);
-    judge_files(&library.engine, &mut card.places, intake).await
+    judge_files(&library.engine, &mut card.places, &card.sources, intake).await
 }
 
 pub(super) fn intake(card: &CardContents, backlog: &Backlog) -> Intake {
@@ -152,6 +152,7 @@ pub(super) fn intake(card: &CardContents, backlog: &Backlog) -> Intake {
 pub(super) async fn judge_files(
     engine: &Arc<Engine>,
     files: &mut Places,
+    sources: &Sources,
     intake: Intake,
 ) -> Result<CardVerdict, Failure> {
     let by_records = judge_by_records(engine, files, intake).await?;
@@ -167,7 +168,8 @@ pub(super) async fn judge_files(
     let unconfirmed = check.unconfirmed.clone();
     let confirmed =
         engine.core.ask(move |node| node.doubting(node.staying_drives(), &unconfirmed).lately).await?;
-    let lacks_originals = originals::card::lack(engine, files, checked.rolls, rule, confirmed).await?;
+    let lacks_originals =
+        originals::card::lack(engine, files, sources, checked.rolls, rule, confirmed).await?;
     let judged = ask(
         engine,
         files,

@@ -294,7 +294,8 @@ async fn store_and_wait(
     }
     let stored = taken.new + taken.known > 0;
     let ids = ids_of(&library.engine, &shoot).await?;
-    let mut card = outcome::contents(&taken, files, is_card);
+    let sources = outcome::sources(request.paths()).await;
+    let mut card = outcome::contents(&taken, files, sources, is_card);
     expect_card(library, &ids, &card, taken.new + taken.known, reporter).await;
     let working_copy = match copy {
         Some(Err(failure)) => Some(CopiedDoc::failed(failure)),
@@ -317,7 +318,7 @@ async fn store_and_wait(
     if request.wait == Wait::Safe {
         library.watches.send_gathered().await;
     }
-    let protection = protect(&library.engine, ids, &mut card.places, &request, reporter).await?;
+    let protection = protect(&library.engine, ids, &mut card, &request, reporter).await?;
     if request.wait == Wait::Safe && protection.reached {
         moments::spread(library, reporter).await?;
     }

@@ -1,9 +1,11 @@
 //! The end of an ingest: the evidence about its cards, and the document that renders the decisions.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
-use safelight_common::{CardContents, Failure, Outcome, Places};
+use safelight_common::{CardContents, Failure, Outcome, Places, Sources, blocking};
 use safelight_core::safety::{Clearance, Intake};
+use safelight_platform::path::real;
 use safelight_proto::id::RollId;
 
 use super::batch::Tally;
@@ -28,11 +30,17 @@ pub struct Ingested {
     pub(super) has_lost_files: bool,
 }
 
+/// Resolves links, since protected folders are recorded without them.
+pub(super) async fn sources(paths: Vec<PathBuf>) -> Sources {
+    blocking(move || Sources::new(paths.iter().map(|path| real(path)))).await
+}
+
 /// The evidence about all named paths together. Only an ingest that read every file can have a whole card.
-pub(super) fn contents(taken: &Tally, places: Places, is_card: bool) -> CardContents {
+pub(super) fn contents(taken: &Tally, places: Places, sources: Sources, is_card: bool) -> CardContents {
     let has_all = taken.failed.is_empty() && taken.sources.iter().all(|source| source.problem.is_none());
     CardContents {
         places,
+        sources,
         is_complete: is_card && has_all && taken.new + taken.known > 0,
         suspects: taken.suspects.iter().map(|suspect| suspect.id).collect(),
     }

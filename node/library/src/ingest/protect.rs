@@ -6,9 +6,7 @@ use std::time::{Duration, Instant};
 
 use safelight_common::notice::public;
 use safelight_common::units::{bytes, counted};
-use safelight_common::{
-    CardContents, Failure, Notice, Places, Progress, Reporter, Step, Verdict, blocking, notice,
-};
+use safelight_common::{CardContents, Failure, Notice, Progress, Reporter, Step, Verdict, blocking, notice};
 use safelight_core::node::Node;
 use safelight_core::safety::Intake;
 use safelight_engine::Engine;
@@ -82,15 +80,15 @@ pub struct Protection {
     pub stored: CardVerdict,
 }
 
-/// Judges the `files` that went to a shoot; with `--wait safe` once they are safe, or as soon as nothing can make them so.
+/// Judges the files of `card` that went to a shoot; with `--wait safe` once they are safe, or as soon as nothing can make them so.
 pub async fn protect(
     engine: &Arc<Engine>,
     shoot: BTreeSet<ShootId>,
-    files: &mut Places,
+    card: &mut CardContents,
     request: &Ingest,
     reporter: &Reporter,
 ) -> Result<Protection, Failure> {
-    let judged = wait_for(engine, files, request.wait, reporter).await?;
+    let judged = wait_for(engine, card, request.wait, reporter).await?;
     let verdict = judged.verdict();
     let reached = request.wait == Wait::Stored || verdict.is_safe();
     if request.by_listing {
@@ -103,7 +101,7 @@ pub async fn protect(
 
 async fn wait_for(
     engine: &Arc<Engine>,
-    files: &mut Places,
+    card: &mut CardContents,
     wait: Wait,
     reporter: &Reporter,
 ) -> Result<CardVerdict, Failure> {
@@ -111,7 +109,7 @@ async fn wait_for(
     let (mut left, mut next_estimate) = (None, Instant::now());
     let mut failed_check_at = None;
     loop {
-        let judged = judge_files(engine, files, Intake::WHOLE).await?;
+        let judged = judge_files(engine, &mut card.places, &card.sources, Intake::WHOLE).await?;
         failed_check_at = failed_check_at.or_else(|| judged.failed_check.then(Instant::now));
         let awaits_drive = judged.verdict().is_safe()
             && !judged.may_format()

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use safelight_common::notice::public;
 use safelight_common::units::counted;
-use safelight_common::{Failure, Notice, Places, Step, notice};
+use safelight_common::{Failure, Notice, Places, Sources, Step, notice};
 use safelight_core::files::is_litter;
 use safelight_core::place::Topology;
 use safelight_engine::Engine;
@@ -19,7 +19,7 @@ use safelight_store::{Store, StoreError};
 
 use crate::catalogs::local_catalogs_by_id;
 use crate::checkout::drive::{as_path, stat};
-use crate::checkout::place::{UNKNOWN_DEVICE, is_at};
+use crate::checkout::place::{UNKNOWN_DEVICE, device_of, is_at};
 use crate::store::with_store;
 use crate::watches::WatchSettings;
 
@@ -27,6 +27,7 @@ use crate::watches::WatchSettings;
 pub async fn lack(
     engine: &Arc<Engine>,
     files: &Places,
+    sources: &Sources,
     rolls: BTreeSet<RollId>,
     rule: Rule,
     drives: Topology,
@@ -65,7 +66,8 @@ pub async fn lack(
             Step::Status
         ),
     };
-    let absent = with_store(engine, move |store| count_absent(store, &folders, wanted)).await?;
+    let sources = sources.clone();
+    let absent = with_store(engine, move |store| count_absent(store, &folders, &sources, wanted)).await?;
     Ok((absent > 0).then(|| {
         notice!(
             "card-lacks-originals",
@@ -108,7 +110,9 @@ async fn contents(engine: &Arc<Engine>, files: &Places) -> Result<Option<HashMap
 fn present(store: &Store) -> Result<Vec<(FolderId, Place)>, StoreError> {
     let mut found = Vec::new();
     for id in WatchSettings::protected(store).iter().map(|path| FolderId::of(path)) {
-        found.extend(store.folder(id)?.and_then(|state| state.place).filter(is_at).map(|place| (id, place)));
+        if let Some(place) = store.folder(id)?.and_then(|state| state.place).filter(is_at) {
+            found.push((id, Place { device: Some(device_of(place.top.as_path())), ..place }));
+        }
     }
     Ok(found)
 }
@@ -117,6 +121,7 @@ fn present(store: &Store) -> Result<Vec<(FolderId, Place)>, StoreError> {
 fn count_absent(
     store: &Store,
     folders: &[(FolderId, Place)],
+    sources: &Sources,
     wanted: HashMap<u64, Hash>,
 ) -> Result<u64, StoreError> {
     let mut absent = BTreeSet::from_iter(wanted.values());
@@ -130,9 +135,12 @@ fn count_absent(
                 .flatten()
                 .find(|hash| absent.contains(hash) || (!is_any_there && contents.contains(hash)));
             let is_there = || {
+                let at = place.top.as_path().join(as_path(path));
                 file.presence == Presence::There
                     && file.doubt.is_none()
-                    && stat(&place.top.as_path().join(as_path(path))).is_ok_and(|now| now.matches(file))
+                    // A card can be a protected folder, too.
+                    && !sources.hold(&at)
+                    && stat(&at).is_ok_and(|now| now.matches(file))
             };
             if let Some(hash) = meant.filter(|_| file.presence == Presence::Removed || is_there()) {
                 absent.remove(hash);
