@@ -1,6 +1,5 @@
 //! Whether a shoot's originals are the copy that its rule counts on.
 
-use safelight_proto::id::VolumeId;
 use safelight_proto::record::{Key, Leaver, VolumeInfo};
 use safelight_proto::vocabulary::Rule;
 
@@ -43,7 +42,7 @@ pub struct OriginalsJudge<'a> {
 impl<'a> OriginalsJudge<'a> {
     pub fn new(node: &'a Node, folders: &'a [Folder], drives: &Topology) -> Self {
         let apart = folders.iter().map(|folder| {
-            let apart = apart_from(node, drives, folder);
+            let apart = node.apart_from(drives, &folder.location.device);
             (apart.volumes().len() < drives.volumes().len()).then_some(apart)
         });
         let is_gone = folders.iter().map(|folder| is_gone(node, folder)).collect();
@@ -81,18 +80,6 @@ impl<'a> OriginalsJudge<'a> {
             (!self.node.completes_originals(apart, rule, &rolls())).then_some(Fault::SharesDrive)
         }
     }
-}
-
-/// A disk without a serial number changes its identity when it is plugged in again, and a folder and a volume on it may have seen
-/// different ones last. So while both are away, their paths count, too.
-fn apart_from(node: &Node, drives: &Topology, folder: &Folder) -> Topology {
-    let Folder { location, state, .. } = folder;
-    let apart = node.apart_from(drives, &location.device);
-    if matches!(state, FolderState::Present) || !location.device.contains('?') {
-        return apart;
-    }
-    let is_beside = |id: VolumeId| location.absent_volumes(node).any(|info| info.volume == id);
-    Topology::new(apart.volumes().iter().filter(|view| !is_beside(view.id)).cloned())
 }
 
 /// An unplugged folder is trusted, unless it left together with a drive that was given up or retired: such a drive may have been

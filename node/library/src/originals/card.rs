@@ -17,9 +17,10 @@ use safelight_proto::vocabulary::Rule;
 use safelight_store::db::folders::{FolderId, Place};
 use safelight_store::{Store, StoreError};
 
+use super::evidence::device_of;
 use crate::catalogs::local_catalogs_by_id;
 use crate::checkout::drive::{as_path, stat};
-use crate::checkout::place::{UNKNOWN_DEVICE, device_of, is_at};
+use crate::checkout::place::{UNKNOWN_DEVICE, is_at};
 use crate::store::with_store;
 use crate::watches::WatchSettings;
 
@@ -38,6 +39,9 @@ pub async fn lack(
         )));
     };
     let mut folders = with_store(engine, present).await?;
+    for (_, place) in &mut folders {
+        place.device = device_of(engine, place);
+    }
     let present = folders.len();
     let folders = engine
         .core
@@ -110,9 +114,7 @@ async fn contents(engine: &Arc<Engine>, files: &Places) -> Result<Option<HashMap
 fn present(store: &Store) -> Result<Vec<(FolderId, Place)>, StoreError> {
     let mut found = Vec::new();
     for id in WatchSettings::protected(store).iter().map(|path| FolderId::of(path)) {
-        if let Some(place) = store.folder(id)?.and_then(|state| state.place).filter(is_at) {
-            found.push((id, Place { device: Some(device_of(place.top.as_path())), ..place }));
-        }
+        found.extend(store.folder(id)?.and_then(|state| state.place).filter(is_at).map(|place| (id, place)));
     }
     Ok(found)
 }

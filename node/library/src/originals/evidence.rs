@@ -10,8 +10,10 @@ use safelight_common::{Failure, Notice, Step, notice};
 use safelight_core::safety::{self, Fault, FolderState, Location, Originals, OriginalsFault};
 use safelight_engine::Engine;
 use safelight_engine::names::{Names, normal_name};
+use safelight_engine::workers::drives::recorded_device;
 use safelight_proto::id::ShootId;
 use safelight_proto::vocabulary::Rule;
+use safelight_store::db::folders::Place;
 
 use super::log::CheckLog;
 use crate::checkout::account::text;
@@ -70,7 +72,7 @@ impl Folders {
                     unreadable,
                 });
             }
-            let device = place.as_ref().and_then(|place| place.device.clone());
+            let device = place.as_ref().and_then(|place| device_of(&library.engine, place));
             let location = locate(&library.engine, device, place.as_ref().map(|place| place.drive.as_path()));
             let state = match unplugged_since(&folder, &location).await? {
                 _ if folder.is_gone() => FolderState::Gone,
@@ -196,6 +198,13 @@ async fn unplugged_since(folder: &Folder, location: &Location) -> Result<Option<
     // The drive may hang instead.
     let away = tokio::time::timeout(MOUNT_CHECK_TIMEOUT, folder.with(Folder::away)).await;
     Ok(away.unwrap_or(Ok(None))?.map(|away| away.seen_ms))
+}
+
+/// The identity by which a folder's drive is compared with those of volumes. A disk without a serial number gets a new one whenever it
+/// is plugged in, so a volume on the same file system lends its own.
+pub(super) fn device_of(engine: &Engine, place: &Place) -> Option<String> {
+    let file_system = place.drive_id.as_ref().and_then(|id| id.as_text());
+    file_system.and_then(|id| recorded_device(engine, id)).or_else(|| place.device.clone())
 }
 
 /// Describes the drive with this `device` identity that is, or was, mounted at `mount`. Compares paths only, because the drive may

@@ -119,6 +119,12 @@ pub(super) async fn remember(engine: &Engine, volume: &FsVolume) {
     }
 }
 
+/// The device identity that a volume of this computer has in its record, if one is on the file system with this id.
+pub fn recorded_device(engine: &Engine, file_system: &str) -> Option<String> {
+    let mut all = engine.volumes.ids().into_iter().filter_map(|id| LastSeen::of(engine, id));
+    all.find(|last| last.file_system.as_deref() == Some(file_system)).map(|last| last.device)
+}
+
 /// Finds a volume whose folder was moved on its external drive.
 pub(super) async fn find_moved(engine: &Engine, id: VolumeId) -> Option<PathBuf> {
     let last = LastSeen::of(engine, id).filter(|_| !engine.trust_declared)?;
