@@ -195,11 +195,20 @@ pub enum GuestError {
     GuestStillNeeds { guest: String },
 }
 
+const HOST_AGAIN: &str = "To replace a guest's lost folder, first give that guest notice and remove it";
+
 impl Explain for GuestError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::GuestLimitMissing => "write the limit behind the folder, as in FOLDER,capacity=2TB".into(),
-            Self::NotAGuest => "ask your guest for an invite for a friend's computer".into(),
+            Self::GuestName { .. } => notice!("choose another folder name. {}: {}", HOST_AGAIN, Step::Guests),
+            Self::NotAGuest => {
+                notice!(
+                    "ask your guest for an invite for a friend's computer. {}: {}",
+                    HOST_AGAIN,
+                    Step::Guests
+                )
+            }
             Self::GuestStillNeeds { .. } => {
                 notice!("give notice, and wait until `{}` says that it can go", Step::Guests)
             }
