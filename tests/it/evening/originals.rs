@@ -351,3 +351,29 @@ fn a_card_that_is_protected_is_not_its_own_third_copy() {
     work_in(&cluster, "studio", &cluster.place("work"));
     assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
 }
+
+#[test]
+fn a_job_that_left_its_folder_is_not_culled_because_an_older_one_on_its_card_stayed() {
+    let cluster = laptop();
+    let card = cluster.place("card");
+    let work = cluster.place("work");
+    work_in(&cluster, "studio", &work);
+    let is_cleared = |shoot: &str, more: &[std::ffi::OsString]| {
+        let ingest = words!["ingest", card, "--shoot", shoot, "--wait", "safe"];
+        cluster.ask("studio", &[&ingest[..], more].concat()).json()["safe_to_format"] == true
+    };
+    one(&card, "DCIM/A.CR3", 1, 30_000);
+    assert!(is_cleared("Last", &[]));
+    one(&card, "DCIM/B.CR3", 2, 30_000);
+    assert!(is_cleared("Fresh", &[]));
+    let fresh = tree(&work).into_keys().find(|path| path.ends_with("B.CR3")).expect("its copy");
+    fs::remove_dir_all(work.join(fresh.parent().expect("in a folder"))).expect("moved away");
+    cluster.until("studio", "it is recorded", |status| {
+        status["shoots"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .any(|shoot| shoot["files_without_original"].as_u64() > Some(0))
+    });
+    assert!(!is_cleared("Fresh", &words!["--no-working-copy"]));
+}

@@ -1,7 +1,7 @@
 //! The owner's next steps in a move to a new computer. The last one, wiping the old computer, needs a clearance.
 
 use safelight_common::notice::public;
-use safelight_common::units::plain;
+use safelight_common::units::{counted, plain};
 use safelight_common::{Notice, Step, notice};
 use safelight_core::node::Node;
 use safelight_core::safety::{self, Action, Cause, Evidence, Succession};
@@ -47,8 +47,10 @@ pub fn steps(node: &Node, evidence: &Evidence, moves: &Moves) -> Vec<Notice> {
         }
         steps.push(match &decision {
             Ok(_) => notice!(
-                "You may wipe {} now: all that Safelight protected there is here, too. Its other files, and those that you left out, are not",
-                old
+                "You may wipe {} now: all that Safelight protected there is backed up, and is here, too, unless you have removed or \
+                 forgotten it here. Its other files, and those that you left out, are not backed up{}",
+                old,
+                without_originals(evidence)
             )
             .coded(MAY_WIPE),
             Err(refusal) if refusal.has(Cause::HostsGuests) => notice!(
@@ -61,6 +63,22 @@ pub fn steps(node: &Node, evidence: &Evidence, moves: &Moves) -> Vec<Notice> {
         });
     }
     steps
+}
+
+/// The old computer may hold their only originals, and this one cannot know.
+fn without_originals(evidence: &Evidence) -> Notice {
+    let bare = evidence
+        .shoots
+        .iter()
+        .filter(|shoot| shoot.rule.originals && shoot.originals.iter().all(|part| part.files == 0));
+    match bare.count() as u64 {
+        0 => Notice::default(),
+        shoots => notice!(
+            ". {} no originals here, and will have one copy less unless you put them into a folder: {}",
+            public(&counted(shoots, "shoot has", "shoots have")),
+            Step::RestoreShoot
+        ),
+    }
 }
 
 pub fn folders_not_moved(old: &Notice) -> Notice {

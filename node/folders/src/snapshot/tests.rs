@@ -147,3 +147,33 @@ fn a_new_empty_photo_is_not_recorded() {
     assert_eq!(save(&mut tree, &mut Settling::default(), FileItem { bytes: 0, ..photo(1) }, true), (0, 0));
     assert!(tree.is_empty());
 }
+
+#[test]
+fn a_save_that_only_looks_damaged_is_kept_beside_the_missing_file_of_its_name() {
+    let restored = |file: FileItem| {
+        let path = b"1.JPG".to_vec();
+        let mut scan = Scan::default();
+        scan.recorded.insert(path.clone(), Item::File(missing(&photo(1), None)));
+        scan.found.insert(path.clone(), Found::File(Stat::default()));
+        scan.changed.insert(path.clone());
+        let mut settling = Settling::default();
+        settling.observe(&scan, 0, 0);
+        let reading = Reading { file, is_flawed: true, is_blank: false, is_known: false, is_stored: true };
+        settling.note(&path, Some(reading));
+        let cx = Context {
+            author: Author { run: 1, nonce: 1 },
+            now_ms: 0,
+            files: 12,
+            frames: 12,
+            sound: &[photo(1).hash].into(),
+            lost: &BTreeSet::new(),
+            is_trusted: false,
+        };
+        let mut tree = scan.recorded.clone();
+        crate::tree::apply(&mut tree, snapshot(&scan, &settling, &cx).edits);
+        BTreeSet::from_iter(files(&crate::view::latest(tree)).map(|(_, file)| file.hash))
+    };
+    assert_eq!(restored(photo(2)), [photo(1).hash, photo(2).hash].into());
+    let cut_short = FileItem { bytes: 500, head: photo(1).head, ..photo(2) };
+    assert_eq!(restored(cut_short), [photo(1).hash].into());
+}

@@ -1,6 +1,6 @@
 //! A card needs all its copies. So each of its files has to lie in a folder now, unless the owner has culled or edited it there.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
@@ -64,7 +64,7 @@ pub async fn lack(
         )
         .offering(Step::AddVolume),
         false => notice!(
-            "Take the card in with a working folder that is plugged in and has room: {}. If you have removed its files there, put the shoot back: {}. If one is damaged there: {}",
+            "If its files are on a photo drive, plug that in. Otherwise take the card in with a working folder that has room: {}. If you have removed its files there, put the shoot back: {}. If one is damaged there: {}",
             Step::WorkingFolder,
             Step::RestoreShoot,
             Step::Status
@@ -127,29 +127,30 @@ fn count_absent(
     wanted: HashMap<u64, Hash>,
 ) -> Result<u64, StoreError> {
     let mut absent = BTreeSet::from_iter(wanted.values());
-    // Who removes all of a card has not culled it.
-    let (contents, mut is_any_there) = (absent.clone(), false);
+    let contents = absent.clone();
+    // Who removes all of a job's files has not culled them, also if the card has another job that is still there.
+    let mut removed: BTreeMap<String, Vec<&Hash>> = BTreeMap::new();
+    let mut remaining_jobs = BTreeSet::new();
     for (id, place) in folders {
         store.each_record(*id, |path, item| {
             let Some(file) = item.file() else { return ControlFlow::Continue(()) };
-            let meant = [Some(&file.hash), wanted.get(&lineage::id(file))]
-                .into_iter()
-                .flatten()
-                .find(|hash| absent.contains(hash) || (!is_any_there && contents.contains(hash)));
-            let is_there = || {
-                let at = place.top.as_path().join(as_path(path));
-                file.presence == Presence::There
-                    && file.doubt.is_none()
-                    // A card can be a protected folder, too.
-                    && !sources.hold(&at)
-                    && stat(&at).is_ok_and(|now| now.matches(file))
+            let Some(hash) = contents.get(&file.hash).copied().or_else(|| wanted.get(&lineage::id(file)))
+            else {
+                return ControlFlow::Continue(());
             };
-            if let Some(hash) = meant.filter(|_| file.presence == Presence::Removed || is_there()) {
+            let at = place.top.as_path().join(as_path(path));
+            // A card can be a protected folder, too.
+            let is_sound = file.presence == Presence::There && file.doubt.is_none() && !sources.hold(&at);
+            if file.presence == Presence::Removed {
+                removed.entry(file.shoot.clone()).or_default().push(hash);
+            } else if is_sound && stat(&at).is_ok_and(|now| now.matches(file)) {
                 absent.remove(hash);
-                is_any_there |= file.presence == Presence::There;
+                remaining_jobs.insert(file.shoot.clone());
             }
-            if absent.is_empty() && is_any_there { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+            if absent.is_empty() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         })?;
     }
-    Ok(if is_any_there { absent } else { contents }.len() as u64)
+    let culled = remaining_jobs.iter().filter_map(|job| removed.get(job)).flatten();
+    culled.for_each(|hash| _ = absent.remove(*hash));
+    Ok(absent.len() as u64)
 }

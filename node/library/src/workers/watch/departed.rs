@@ -40,7 +40,13 @@ impl Watcher {
             return Ok(());
         }
         let at = drive.clone();
-        let departures = self.folder.with(move |folder| unstored(folder, by_gone_folder(&at, vanished)));
+        let moved = self.moved_within(scan);
+        let departures = self.folder.with(move |folder| {
+            let mut departures = by_gone_folder(&at, vanished);
+            // Such a folder was renamed, so its other files were culled.
+            departures.retain(|top, _| !moved.iter().any(|path| is_within(path, top)));
+            unstored(folder, departures)
+        });
         let backlog = &self.folder.library.backlog;
         for (top, mut samples) in departures.await? {
             let files = samples.len() as u64;
@@ -83,6 +89,19 @@ impl Watcher {
             !(arrived.contains(last_name(path)) || is_left_out || has_copy || held.contains(*path))
         });
         vanished.into_iter().map(|(path, stat)| (path.clone(), stat)).collect()
+    }
+
+    /// The old paths of the files that have just turned up elsewhere in this folder, with their name and length.
+    fn moved_within(&self, scan: &Scan) -> Vec<Path> {
+        let arrived = scan.changed.iter().filter(|path| !self.settling.0.contains_key(*path));
+        let arrived =
+            BTreeSet::from_iter(arrived.filter_map(|path| Some((last_name(path), scan.stat(path)?.bytes))));
+        let pending = self.settling.0.iter().filter_map(|(path, pending)| Some((path, pending.stat?.bytes)));
+        let known = pending.chain(scan.gone().map(|(path, file)| (path, file.bytes)));
+        let moved = known.filter(|(path, bytes)| {
+            !scan.found.contains_key(*path) && arrived.contains(&(last_name(path), *bytes))
+        });
+        moved.map(|(path, _)| path.clone()).collect()
     }
 
     /// Ends the departures that this folder accounts for now. Call it after the files of `scan` are counted as pending or recorded.
