@@ -162,3 +162,21 @@ fn a_computer_is_not_retired_while_its_originals_are_a_copy() {
     cluster.ask("studio", &words!["watch", "remove", jobs]).done();
     cluster.until("new", "it may go", has_retired_computer);
 }
+
+#[test]
+fn originals_stay_gone_when_the_blank_drive_that_replaced_theirs_is_unplugged() {
+    let mut cluster = laptop();
+    let drive = cluster.place("Photos");
+    let Some(old) = Plugged::at(&drive, &cluster.place("old"), "ext4") else { return };
+    protect(&cluster, &drive.join("Jobs"));
+    drop(old);
+    let blank = Plugged::at(&drive, &cluster.place("blank"), "ext4");
+    let are_gone = |status: &Value| status["shoots"].to_string().contains("its originals is gone");
+    cluster.until("studio", "they are missed", are_gone);
+    cluster.stop("studio");
+    drop(blank);
+    cluster.start("studio");
+    cluster.until("studio", "they are still missed", are_gone);
+    let _old = Plugged::at(&drive, &cluster.place("old"), "ext4");
+    cluster.until("studio", "they are back", |status| status["verdict"] == "safe");
+}

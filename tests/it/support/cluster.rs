@@ -51,6 +51,8 @@ pub struct Cluster {
 impl Cluster {
     /// No node yet.
     pub fn new() -> Self {
+        #[cfg(target_os = "linux")]
+        super::mounts::isolate();
         let folder = tempfile::Builder::new().prefix("safelight-it-").tempdir().expect("a temporary folder");
         fs::create_dir(folder.path().join("logs")).expect("a folder for logs");
         Self { running: BTreeMap::new(), folder }

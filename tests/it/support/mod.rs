@@ -11,6 +11,8 @@ pub mod fs;
 pub mod http;
 pub mod mail;
 pub mod moments;
+#[cfg(target_os = "linux")]
+mod mounts;
 pub mod photos;
 pub mod ports;
 pub mod process;

@@ -315,3 +315,34 @@ fn unstored_work_counts_after_its_folder_is_no_longer_watched() {
     cluster.ask("studio", &words!["watch", "add", jobs]).done();
     until_safe(&cluster);
 }
+
+#[test]
+fn work_on_a_new_drive_with_the_old_name_counts_after_that_is_unplugged() {
+    let cluster = Cluster::easily_safe();
+    let point = cluster.place("media/Photos");
+    let work = point.join("Work");
+    let plug = |image: &str| Plugged::of_size(&point, &cluster.place(image), "ext4", "64M");
+    let Some(old) = plug("old") else { return };
+    write(&work, "Wu/1.jpg", b"a photo");
+    cluster.ask("studio", &words!["config", "working.folder", work]).done();
+    until_safe(&cluster);
+    drop(old);
+    let new = plug("new");
+    write(&work, "Xu/2.jpg", b"the next job");
+    let stranger = "a new folder has taken this path";
+    cluster.until("studio", "it is named", |status| lacks(status, stranger));
+    drop(new);
+
+    let old = plug("old");
+    write(&work, "Wu/3.jpg", b"more work on the old drive");
+    let status =
+        cluster.until("studio", "the old drive is scanned", |status| status["shoots"][0]["files"] == 2);
+    assert!(status["verdict"] == "at-risk" && lacks(&status, stranger), "{status:#}");
+    recorded(&cluster, &work);
+    drop(old);
+    let _new = plug("new");
+    cluster.ask("studio", &words!["config", "working.folder", work]).done();
+    cluster.until("studio", "it is backed up", |status| {
+        status["verdict"] == "safe" && status["shoots"].to_string().contains("Xu")
+    });
+}

@@ -23,8 +23,7 @@ fn a_job_on_an_unprotected_drive_counts_from_its_first_edit_until_it_is_protecte
     cluster.stop("studio");
     let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
     let jobs = cluster.place("Jobs");
-    // Tests share the mount table, so the photos are this test's own.
-    let photo = |number: u8| format!("{} {number}", jobs.display()).repeat(20).into_bytes();
+    let photo = |number: u8| format!("the photo with the number {number}").repeat(40).into_bytes();
     let mut master = photo(0).repeat(1500);
     let copies =
         ["2026 Okafor", "Rated", "Retouched", "Trip", "Clone"].map(|name| point.join("Jobs").join(name));

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 
 use safelight_common::Failure;
+use safelight_engine::workers::drives::is_blank;
 use safelight_folders::tree::Edits;
 use safelight_folders::whereabouts::Sameness;
 use safelight_store::db::folders::Place;
@@ -69,13 +70,16 @@ impl Folder {
         Ok(())
     }
 
-    /// Returns whether a drive is mounted that should have the folder. If it is the folder's own, that is remembered.
+    /// Returns whether a drive is mounted that should have the folder. If it is the folder's own, or seems to replace that, this is remembered.
     fn note_if_gone(&self, place: Option<&Place>) -> bool {
         let Some(place) = place.filter(|place| place::absence(&self.path, place) == Absence::Gone) else {
             return false;
         };
+        let point = place.drive.as_path();
+        // Windows gives a letter, which has no parent, to any drive.
+        let is_replaced = point.parent().is_some() && (is_blank(point) || place.top.as_path().is_dir());
         // The drive may have been plugged in just after the folder was missed.
-        if place::is_drive_mounted(place)
+        if (is_replaced || place::is_drive_mounted(place))
             && place::find_by_drive(place).is_none()
             && let Err(error) =
                 self.store().change_folder(self.id, &Edits::new(), |state| state.is_deleted = true)

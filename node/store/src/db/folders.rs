@@ -63,7 +63,7 @@ pub struct FolderState {
     /// The mount points inside the folder below which some of those files lie.
     #[serde(default)]
     pub pending_mounts: Vec<Vec<u8>>,
-    /// Its own drive was last seen without it. Unplugging that drive does not bring it back.
+    /// Its own drive, or one that replaces that, was last seen without it. Unplugging that drive does not bring it back.
     #[serde(default)]
     pub is_deleted: bool,
 }

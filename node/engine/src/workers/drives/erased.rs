@@ -84,8 +84,8 @@ impl LastSeen {
     }
 }
 
-/// Blocks.
-fn is_blank(drive: &Path) -> bool {
+/// Whether a drive is mounted at `drive` that holds nothing of its owner. Blocks.
+pub fn is_blank(drive: &Path) -> bool {
     let is_the_systems = |name: &OsStr| is_clutter(name) || is_system_folder(name) || name == "lost+found";
     drive
         .read_dir()

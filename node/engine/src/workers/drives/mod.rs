@@ -37,7 +37,7 @@ use crate::context::Engine;
 use crate::driver::Stopped;
 use crate::tasks::{Job, Next, Tasks, Worker};
 
-pub use self::erased::recorded_device;
+pub use self::erased::{is_blank, recorded_device};
 pub use self::fresh::{asked_at, is_answering, recount, refresh, refresh_fully, unable_to_report};
 pub(crate) use self::fresh::{check_presence, depth_asked, report};
 pub use self::open::{Claim, eject, open, user_elsewhere};

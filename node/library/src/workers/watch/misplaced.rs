@@ -7,14 +7,18 @@ use safelight_platform::fs::times::modified_ns;
 use safelight_platform::path::real;
 use safelight_store::db::backlog::{Gap, Inlet};
 
+use super::other_drives;
 use crate::backlog::{Gaps, file_gap};
 use crate::checkout::folder::Folder;
+use crate::checkout::place::{describe, is_at};
 use crate::ingest::survey::{Found, sources};
 
 /// Further files are counted by the folder that they are in.
 const MAX_NAMED: usize = 1000;
 const MISPLACED: &str = "it was saved here while this folder's drive was not at this path, so it lies on another drive. \
     With the folder's drive unplugged, move it somewhere else. Then plug the drive in and move it back. If the folder is meant to be here now, choose it again";
+const STRANGER: &str = "a new folder has taken this path, and its files are not backed up. With its drive plugged in, choose it as your \
+    working folder again, or watch it";
 
 /// Puts those that can be seen into the backlog, and takes out those that are protected or gone. Hidden ones stay.
 pub async fn report(folder: &Folder) {
@@ -25,9 +29,21 @@ pub async fn report(folder: &Folder) {
     }
     let found = folder.with(move |folder| {
         let is_exposed = !is_at_its_path && folder.is_beneath_its_drive()?;
-        Ok((inlet(folder), if is_exposed { files(folder) } else { Gaps::new() }))
+        let beneath = (inlet(folder), if is_exposed { files(folder) } else { Gaps::new() });
+        let is_refused = !is_exposed && !folder.is_here() && folder.is_gone();
+        Ok([beneath].into_iter().chain(is_refused.then(|| in_stranger(folder)).flatten()).collect())
     });
-    backlog.report(Vec::from_iter(found.await)).await;
+    backlog.report(found.await.unwrap_or_default()).await;
+}
+
+/// The files in an unknown folder at its path, as on a new drive of the old name. They count until that drive's folder is protected.
+/// Blocks.
+fn in_stranger(folder: &Folder) -> Option<(Inlet, Gaps)> {
+    let top = real(&folder.path);
+    let place = describe(&top);
+    let files = files(folder).values().map(|gap| gap.files).sum();
+    let gaps = Gaps::from([(folder.path.display().to_string(), Gap { files, ..file_gap(STRANGER, None) })]);
+    (files > 0 && is_at(&place)).then(|| (other_drives::inlet_or_by_path(&place), gaps))
 }
 
 /// Each drive that the path may lead to has its own, so that a look at one clears nothing of another. Blocks.
