@@ -88,15 +88,23 @@ pub async fn protect(
     request: &Ingest,
     reporter: &Reporter,
 ) -> Result<Protection, Failure> {
-    let judged = wait_for(engine, card, request.wait, reporter).await?;
-    let verdict = judged.verdict();
-    let reached = request.wait == Wait::Stored || verdict.is_safe();
-    if request.by_listing {
-        return Ok(Protection { verdict, reached, stored: judged });
+    loop {
+        let judged = wait_for(engine, card, request.wait, reporter).await?;
+        let verdict = judged.verdict();
+        let reached = request.wait == Wait::Stored || verdict.is_safe();
+        if request.by_listing {
+            return Ok(Protection { verdict, reached, stored: judged });
+        }
+        let mut all = files_of(engine, shoot.clone(), u64::MAX).await?;
+        let of_shoot = judge_by_records(engine, &mut all, Intake::WHOLE).await?.verdict();
+        // A failed audit can set the files back between the two judgements. Then the wait goes on.
+        let may_have_slipped = request.wait != Wait::Stored && reached && of_shoot == Verdict::CatchingUp;
+        if !may_have_slipped
+            || judge_by_records(engine, &mut card.places, Intake::WHOLE).await?.verdict().is_safe()
+        {
+            return Ok(Protection { verdict: verdict.max(of_shoot), reached, stored: judged });
+        }
     }
-    let shoot =
-        judge_by_records(engine, &mut files_of(engine, shoot, u64::MAX).await?, Intake::WHOLE).await?;
-    Ok(Protection { verdict: verdict.max(shoot.verdict()), reached, stored: judged })
 }
 
 async fn wait_for(
