@@ -180,3 +180,19 @@ fn originals_stay_gone_when_the_blank_drive_that_replaced_theirs_is_unplugged() 
     let _old = Plugged::at(&drive, &cluster.place("old"), "ext4");
     cluster.until("studio", "they are back", |status| status["verdict"] == "safe");
 }
+
+#[test]
+fn a_drive_is_not_retired_while_it_is_the_third_copy_of_a_shoot_without_originals() {
+    let cluster = laptop();
+    let third = cluster.volume("studio", "hdd");
+    cluster.ask("studio", &words!["volume", "add", format!("{},media=hdd", third.display())]).done();
+    one(&cluster.place("card"), "DCIM/A.CR3", 1, 30_000);
+    let ingest = words!["ingest", cluster.place("card"), "--shoot", "Hotel", "--wait", "safe"];
+    cluster.until("studio", "pieces are all its copies", |_| {
+        cluster.ask("studio", &ingest).json()["safe_to_format"] == true
+    });
+    let retiring = cluster.ask("studio", &words!["volume", "retire", third]).done();
+    assert_eq!(retiring["volumes"][0]["state"], "leaving", "{retiring:#}");
+    let status = cluster.until("studio", "it says why", |status| warns(status, "Put those originals back"));
+    assert!(!has_retired_drive(&status), "{status:#}");
+}

@@ -133,6 +133,8 @@ pub struct Location {
     pub device: String,
     /// This computer's volumes on the same mounted file system.
     pub volumes: BTreeSet<VolumeId>,
+    /// The volumes of any computer that were found on the drive when it was last searched.
+    pub found_volumes: BTreeSet<VolumeId>,
     /// The drive also holds Safelight's data folder, so it is erased only when the whole computer is wiped.
     pub is_system_drive: bool,
 }

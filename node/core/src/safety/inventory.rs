@@ -153,7 +153,7 @@ fn shares_drive(node: &Node, drives: &Topology, location: &Location, volume: Vol
     location.volumes.contains(&volume)
         || !location.is_system_drive && location.absent_volumes(node).any(|info| info.volume == volume)
         || drives.volume(volume).is_some()
-            && node.apart_from(drives, &location.device).volume(volume).is_none()
+            && node.apart_from(drives, &location.device, &location.found_volumes).volume(volume).is_none()
 }
 
 fn holds_needed_originals(node: &Node, evidence: &Evidence, staying: &Topology, folder: usize) -> bool {
@@ -171,9 +171,11 @@ fn stands_in_for_originals(node: &Node, evidence: &Evidence, staying: &Topology,
     let drives = &evidence.drives.judged;
     let with = OriginalsJudge::new(node, &evidence.computer.folders, drives);
     let without = OriginalsJudge::new(node, &evidence.computer.folders, staying);
+    // When a computer is replaced, the notice to wipe it names the shoots without any originals.
+    let is_retired_alone = node.manifest().is_retired(&Leaver::Volume(volume));
     let has_all_copies = |shoot: &Shoot, judge: &OriginalsJudge, drives: &Topology| {
-        judge.count(&shoot.originals, &shoot.rule, || node.rolls_with_references(shoot.ids)).is_ok()
-            || shards_suffice(node, drives, shoot)
+        let counted = judge.count(&shoot.originals, &shoot.rule, || node.rolls_with_references(shoot.ids));
+        counted.is_ok_and(|files| files > 0 || !is_retired_alone) || shards_suffice(node, drives, shoot)
     };
     evidence.shoots.iter().any(|shoot| {
         shoot.rule.originals

@@ -42,7 +42,7 @@ pub struct OriginalsJudge<'a> {
 impl<'a> OriginalsJudge<'a> {
     pub fn new(node: &'a Node, folders: &'a [Folder], drives: &Topology) -> Self {
         let apart = folders.iter().map(|folder| {
-            let apart = node.apart_from(drives, &folder.location.device);
+            let apart = node.apart_from(drives, &folder.location.device, &folder.location.found_volumes);
             (apart.volumes().len() < drives.volumes().len()).then_some(apart)
         });
         let is_gone = folders.iter().map(|folder| is_gone(node, folder)).collect();

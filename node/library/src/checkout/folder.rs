@@ -214,7 +214,9 @@ impl Folder {
             return Err(self.gone());
         }
         let is_recent = |last: &Place| {
-            last.top.as_path() == top
+            // While its drive was away, another computer may have put a backup on it.
+            was_here
+                && last.top.as_path() == top
                 && last.drive_id.is_some()
                 && last.born_ns == place::born_ns(&top)
                 && last.seen_ms.abs_diff(wall_millis()) < SEEN_MS
@@ -226,6 +228,7 @@ impl Folder {
             Some(place) => place,
             None => {
                 let mut place = place::describe(&top);
+                place.volumes = place::volumes_beside(&place, self.library.engine.home.mount());
                 // A drive that fails to report its id once keeps it.
                 let known = last.as_ref().and_then(|last| last.drive_id.clone()).filter(DriveId::is_known);
                 if identity == Identity::Same && !place.drive_id.as_ref().is_some_and(DriveId::is_known) {

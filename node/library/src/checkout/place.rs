@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use safelight_common::wall_millis;
-use safelight_drive::volumes::mounts::drive_of;
+use safelight_drive::volumes::mounts::{drive_of, volumes_on};
 use safelight_folders::tree::{Tree, files};
 use safelight_folders::whereabouts::{DriveId, Identity, Sameness, Sighting};
 use safelight_platform::device::{Device, file_system_id, keeps_birth_times, mount_folders, removable};
@@ -22,6 +22,8 @@ pub const UNKNOWN_DEVICE: &str = "disk ?";
 const MAX_DRIVES: usize = 256;
 /// The top folder of FAT has no date. Systems then tell 1970, or the first day of 1980.
 const NO_DATE_NS: i64 = (10 * 365 + 4) * 86_400 * 1_000_000_000;
+/// The number of levels in which a drive is searched for backup folders.
+const VOLUME_DEPTH: usize = 3;
 const CAMERA_FOLDER: &str = "DCIM";
 
 /// The reason why a folder is not found.
@@ -159,6 +161,16 @@ pub fn device_of(top: &Path) -> String {
     Device::of(top).map_or_else(|_| UNKNOWN_DEVICE.into(), |device| device.identity(None))
 }
 
+/// Searches the external drive or share of `place` for backup folders.
+pub fn volumes_beside(place: &Place, system_drive: &Path) -> Vec<[u8; 16]> {
+    let drive = place.drive.as_path();
+    if drive == system_drive || drive == Path::new("/") {
+        return Vec::new();
+    }
+    let found = volumes_on(drive, VOLUME_DEPTH).into_iter().filter(|(_, path)| drive_of(path) == drive);
+    found.map(|(id, _)| id.0).collect()
+}
+
 pub fn describe(top: &Path) -> Place {
     let drive = drive_of(top);
     Place {
@@ -170,6 +182,7 @@ pub fn describe(top: &Path) -> Place {
         born_ns: born_ns(top),
         drive_born_ns: born_ns(drive),
         seen_ms: wall_millis(),
+        volumes: Vec::new(),
     }
 }
 

@@ -17,7 +17,7 @@ use safelight_proto::vocabulary::Rule;
 use safelight_store::db::folders::{FolderId, Place};
 use safelight_store::{Store, StoreError};
 
-use super::evidence::device_of;
+use super::evidence::{device_of, found_volumes};
 use crate::catalogs::local_catalogs_by_id;
 use crate::checkout::drive::{as_path, stat};
 use crate::checkout::place::{UNKNOWN_DEVICE, is_at};
@@ -50,7 +50,11 @@ pub async fn lack(
                 .with_references(&Vec::from_iter(rolls.iter().filter_map(|roll| node.manifest().body(roll))));
             folders.retain(|(_, place)| {
                 node.completes_originals(
-                    &node.apart_from(&drives, place.device.as_deref().unwrap_or(UNKNOWN_DEVICE)),
+                    &node.apart_from(
+                        &drives,
+                        place.device.as_deref().unwrap_or(UNKNOWN_DEVICE),
+                        &found_volumes(place),
+                    ),
                     &rule,
                     &rolls,
                 )

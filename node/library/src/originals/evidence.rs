@@ -11,7 +11,7 @@ use safelight_core::safety::{self, Fault, FolderState, Location, Originals, Orig
 use safelight_engine::Engine;
 use safelight_engine::names::{Names, normal_name};
 use safelight_engine::workers::drives::recorded_device;
-use safelight_proto::id::ShootId;
+use safelight_proto::id::{ShootId, VolumeId};
 use safelight_proto::vocabulary::Rule;
 use safelight_store::db::folders::Place;
 
@@ -74,6 +74,8 @@ impl Folders {
             }
             let device = place.as_ref().and_then(|place| device_of(&library.engine, place));
             let location = locate(&library.engine, device, place.as_ref().map(|place| place.drive.as_path()));
+            let location =
+                Location { found_volumes: place.as_ref().map(found_volumes).unwrap_or_default(), ..location };
             let state = match unplugged_since(&folder, &location).await? {
                 _ if folder.is_gone() => FolderState::Gone,
                 Some(last_seen_ms) => FolderState::Unplugged { last_seen_ms },
@@ -207,6 +209,10 @@ pub(super) fn device_of(engine: &Engine, place: &Place) -> Option<String> {
     file_system.and_then(|id| recorded_device(engine, id)).or_else(|| place.device.clone())
 }
 
+pub(super) fn found_volumes(place: &Place) -> BTreeSet<VolumeId> {
+    place.volumes.iter().copied().map(VolumeId).collect()
+}
+
 /// Describes the drive with this `device` identity that is, or was, mounted at `mount`. Compares paths only, because the drive may
 /// be unplugged or hang. A drive of which nothing is known may be any of this computer's.
 pub fn locate(engine: &Engine, device: Option<String>, mount: Option<&Path>) -> Location {
@@ -220,6 +226,7 @@ pub fn locate(engine: &Engine, device: Option<String>, mount: Option<&Path>) -> 
             .filter(|(_, (path, _))| own_mount.is_some_and(|mount| path.starts_with(mount)))
             .map(|(id, _)| id)
             .collect(),
+        found_volumes: BTreeSet::new(),
         is_system_drive,
     }
 }

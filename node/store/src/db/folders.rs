@@ -85,6 +85,9 @@ pub struct Place {
     pub drive_born_ns: Option<i64>,
     pub born_ns: Option<i64>,
     pub seen_ms: u64,
+    /// The ids of the volumes, of any computer, that were on its external drive or share then.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub volumes: Vec<[u8; 16]>,
 }
 
 impl Store {

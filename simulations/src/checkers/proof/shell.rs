@@ -138,7 +138,7 @@ impl Shell<'_> {
     fn has_originals_apart(&self, roll: RollId) -> bool {
         self.folder().is_some_and(|folder| {
             let drives = self.node.staying_drives().lately;
-            let apart = self.node.apart_from(&drives, &self.location(folder.drive).device);
+            let apart = self.node.apart_from(&drives, &self.location(folder.drive).device, &BTreeSet::new());
             let rolls = self.node.rolls_with_references(&[self.shoot(roll)].into());
             folder.originals.get(&roll) == Some(&true)
                 && self.simulation.is_folder_present(self.machine, folder)
@@ -197,6 +197,7 @@ impl Shell<'_> {
 
     fn location(&self, drive: Option<VolumeId>) -> Location {
         Location {
+            found_volumes: BTreeSet::new(),
             device: drive
                 .map_or_else(|| "system".into(), |volume| self.simulation.drives[&volume].device.clone()),
             volumes: BTreeSet::from_iter(drive),

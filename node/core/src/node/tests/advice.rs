@@ -102,7 +102,9 @@ fn originals_do_not_count_on_a_drive_that_the_shards_need() {
     let rolls =
         [crate::place::RollView { roll: RollId([1; 32]), sealed_len: 1, files: 1, needs: vec![], codings }];
     let node = world.node(1);
-    let count = |device| node.completes_originals(&node.apart_from(&node.judged(), device), &rule, &rolls);
+    let count = |device| {
+        node.completes_originals(&node.apart_from(&node.judged(), device, &Default::default()), &rule, &rolls)
+    };
     assert_eq!(
         ["disk inside", "disk photos", "disk backup", "disk ?"].map(count),
         [true, true, false, false]

@@ -69,7 +69,12 @@ fn shoot_ids(node: &Node) -> BTreeSet<ShootId> {
 }
 
 fn beside(volume: VolumeId) -> Location {
-    Location { device: "disk other".into(), volumes: [volume].into(), is_system_drive: false }
+    Location {
+        device: "disk other".into(),
+        volumes: [volume].into(),
+        found_volumes: Default::default(),
+        is_system_drive: false,
+    }
 }
 
 fn blockers(node: &Node, health: Health, action: Action) -> Vec<Cause> {

@@ -59,18 +59,24 @@ impl State {
     }
 
     /// `topology` without the volumes that may be lost together with a folder of this computer. `device` is that folder's
-    /// [`VolumeView::domain`].
-    pub fn apart_from(&self, topology: &Topology, device: &str) -> Topology {
+    /// [`VolumeView::domain`], and `found` are the volumes of any computer that were seen on its drive.
+    pub fn apart_from(&self, topology: &Topology, device: &str, found: &BTreeSet<VolumeId>) -> Topology {
         const FOLDER: VolumeId = VolumeId([0xff; VolumeId::LEN]);
         let own = topology.volumes().iter().filter(|view| view.node == self.id());
-        let Some(own) = own.max_by_key(|view| view.host.is_some()) else { return topology.clone() };
+        let own = own.max_by_key(|view| view.host.is_some()).cloned().or_else(|| {
+            // This computer has no drive for shards, but its folder may still be on another's.
+            let site = self.manifest().stands_at(&self.id())?;
+            let other = topology.volumes().first()?.clone();
+            Some(VolumeView { node: self.id(), site, also_at: BTreeSet::new(), host: None, ..other })
+        });
+        let Some(own) = own else { return topology.clone() };
         let folder = Mounted { on: own.node, site: &own.site, device, is_known_share: false };
         let with = topology.with_volume(VolumeView {
             id: FOLDER,
             domain: Some(device.into()),
-            same_drive_as: BTreeSet::new(),
+            same_drive_as: found.clone(),
             maybe_same_drive_as: self.servers(&self.visited_sites()).volumes_below(&folder),
-            ..own.clone()
+            ..own
         });
         Topology::new(topology.volumes().iter().filter(|view| !with.share_a_drive(FOLDER, view.id)).cloned())
     }

@@ -189,10 +189,17 @@ mod tests {
         let mut fixture = beside(Role::Vault, "studio", "10.0.0.5");
         put_on(&mut fixture, STUDIO, Media::Ssd, "disk inside");
         let drives = fixture.state.topology_of(|_, _| true);
-        let is_apart =
-            |device: &str| fixture.state.apart_from(&drives, device).volume(volume(OTHER)).is_some();
+        let is_apart = |device: &str| {
+            fixture.state.apart_from(&drives, device, &BTreeSet::new()).volume(volume(OTHER)).is_some()
+        };
         assert!(!is_apart(&share_of("10.0.0.5")));
         assert!(!is_apart(&format!("{}+?{}", share_of("unknown"), digits(ANY_SERVER))));
         assert!(is_apart("disk photos"));
+
+        let without_own = fixture.state.topology_of(|host, _| *host == id(OTHER));
+        let apart = |device: &str, found| fixture.state.apart_from(&without_own, device, &found).drives();
+        assert_eq!(apart("disk photos", BTreeSet::new()), 1);
+        assert_eq!(apart(&share_of("10.0.0.5"), BTreeSet::new()), 0);
+        assert_eq!(apart("disk photos", [volume(OTHER)].into()), 0);
     }
 }

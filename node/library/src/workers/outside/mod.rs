@@ -215,8 +215,12 @@ fn survey(
     // A search that ran out of time proves nothing about the jobs that it did not reach.
     gaps.retain(|path, _| !jobs.is_complete && !jobs.found.contains_key(Path::new(path)));
     for (job, new_work) in jobs.found.iter().filter(|(_, new_work)| new_work.files > 0) {
-        let gap =
-            Gap { files: new_work.files, is_under_way: !new_work.is_settled, ..file_gap(advice(job), None) };
+        let gap = Gap {
+            files: new_work.files,
+            is_under_way: !new_work.is_settled,
+            mark: Some(new_work.mark),
+            ..file_gap(advice(job), None)
+        };
         gaps.insert(job.display().to_string(), gap);
     }
     Ok(Some(Survey { inlet, gaps, has_jobs: !jobs.found.is_empty() }))

@@ -47,6 +47,8 @@ pub struct NewWork {
     pub files: u64,
     /// Not all were written moments ago. Those may be copies in progress, or on a share that another studio watches.
     pub is_settled: bool,
+    /// Changes with each further save.
+    pub mark: u64,
 }
 
 /// The names of the library's shoots, each as its words. Numbers do not count, since people add and drop dates.
@@ -246,6 +248,7 @@ impl Run<'_> {
                     || is_read && self.is_known(path, &meta)? == Some(false);
                 if is_new {
                     new_work.files += 1;
+                    new_work.mark = new_work.mark.wrapping_add(times.modified_ns as u64);
                     new_work.is_settled |=
                         age(times.changed_ns).min(age(times.modified_ns)) >= timing().file_overdue;
                 }
