@@ -33,7 +33,7 @@ pub(super) fn page(document: &VolumesDoc) -> String {
     if document.volumes.iter().any(|volume| volume.state == VolumeState::Retired) {
         text.push_str(
             "\nYour backup no longer needs a retired drive. Before you erase it, look for other files on it: \
-             Safelight cannot tell whether you need those.\n",
+             Safelight cannot tell whether you need those. If it is in another computer, run `safelight status` there first.\n",
         );
     }
     for reason in document.volumes.iter().flat_map(|volume| &volume.kept_for) {

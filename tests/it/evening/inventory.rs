@@ -161,6 +161,10 @@ fn a_computer_is_not_retired_while_its_originals_are_a_copy() {
     assert!(!has_retired_computer(&status) && !has_retired_computer(&cluster.status("studio")), "{status:#}");
     cluster.ask("studio", &words!["watch", "remove", jobs]).done();
     cluster.until("new", "it may go", has_retired_computer);
+    cluster.stop("studio");
+    cluster.until("new", "later saves are unknown", |status| {
+        warns(status, "connect it again before you wipe it")
+    });
 }
 
 #[test]

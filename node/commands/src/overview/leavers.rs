@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_common::notice::public;
-use safelight_common::units::plain;
-use safelight_common::{Notice, Step, notice};
+use safelight_common::units::{moment, plain, rfc3339};
+use safelight_common::{Notice, Step, notice, wall_millis};
 use safelight_core::node::{Condition, Node};
 use safelight_core::safety::{self, Action, Cause, Evidence, Refusal};
 use safelight_proto::id::{NodeId, VolumeId};
@@ -18,6 +18,8 @@ use super::volumes::{Erasure, drive_name};
 
 /// The code of the warning that this computer cannot go because of its originals.
 pub const KEPT_FOR_OWN_ORIGINALS: &str = "computer-kept-for-originals";
+/// The owner is reminded of a retired studio for three days after its last answer. It is probably wiped by then.
+const OUT_OF_TOUCH_MS: u64 = 3 * 24 * 3600 * 1000;
 
 /// The decisions on all drives and computers that are leaving. Only those with a clearance are listed as retired.
 pub struct Leavers {
@@ -65,7 +67,10 @@ impl Leavers {
                 moves.finishing.iter().find(|(old, moved)| *old == computer && moved.old_has_guests);
             let succession = succession.map(|(_, moved)| moved);
             match safety::clear(node, health, Action::WipeComputer { computer, evidence, succession }) {
-                Ok(_) => _ = all.wipeable.insert(computer),
+                Ok(_) => {
+                    all.wipeable.insert(computer);
+                    all.warnings.extend(out_of_touch(node, computer));
+                }
                 Err(refusal) if succession.is_none() && refusal.has(Cause::HostsGuests) => all.warnings.push(notice!(
                     "kept-for-guest",
                     "This computer is still needed: it keeps backups for others. Do not wipe it until they have moved: {}",
@@ -80,6 +85,22 @@ impl Leavers {
     pub fn may_erase(&self, volume: &VolumeId) -> bool {
         matches!(self.drives.get(volume), Some(Erasure::Cleared))
     }
+}
+
+/// A retired studio takes in saves for as long as it runs, and can report them only while it is connected.
+fn out_of_touch(node: &Node, computer: NodeId) -> Option<Notice> {
+    let is_studio = node.manifest().members().get(&computer)?.role == Role::Studio;
+    let last_ms =
+        node.last_answer(&computer).filter(|last| last.abs_diff(wall_millis()) < OUT_OF_TOUCH_MS)?;
+    (is_studio && node.can_read()).then(|| {
+        notice!(
+            "retired-out-of-touch",
+            "{} is retired, and has not answered since {}. Anything saved on it since then is not backed up. If you have worked \
+             on it, connect it again before you wipe it",
+            public(&plain(&node.name_of(&computer))),
+            public(&moment(&rfc3339(last_ms)))
+        )
+    })
 }
 
 fn kept_for_own_originals(gathered: &Gathered, refusal: &Refusal) -> Option<Notice> {
