@@ -200,3 +200,42 @@ fn a_drive_is_not_retired_while_it_is_the_third_copy_of_a_shoot_without_original
     let status = cluster.until("studio", "it says why", |status| warns(status, "Put those originals back"));
     assert!(!has_retired_drive(&status), "{status:#}");
 }
+
+#[test]
+fn a_drive_is_not_retired_while_it_holds_another_backup_folder_of_its_computer() {
+    let cluster = Cluster::easily_safe();
+    let drive = cluster.place("Twice");
+    let Some(_plugged) = Plugged::at(&drive, &cluster.place("image"), "ext4") else { return };
+    for name in ["Old", "New"] {
+        cluster
+            .ask("studio", &words!["volume", "add", format!("{},media=usb", drive.join(name).display())])
+            .done();
+    }
+    let retiring = cluster.ask("studio", &words!["volume", "retire", drive.join("Old")]).done();
+    assert!(
+        retiring["volumes"][0]["kept_for"].to_string().contains("the same drive also holds"),
+        "{retiring:#}"
+    );
+    cluster.ask("studio", &words!["volume", "retire", drive.join("New")]).done();
+    cluster.until("studio", "both may go", has_retired_drive);
+}
+
+#[test]
+fn the_retired_drive_of_another_studio_is_needed_again_once_it_holds_originals() {
+    let mut cluster = laptop();
+    let drive = cluster.place("Wandering");
+    let Some(_plugged) = Plugged::at(&drive, &cluster.place("image"), "ext4") else { return };
+    cluster.join_studio("other", &["ssd"]);
+    cluster.start("other");
+    let backup = drive.join("Safelight");
+    cluster.ask("other", &words!["volume", "add", format!("{},media=usb", backup.display())]).done();
+    cluster.ask("other", &words!["volume", "retire", backup]).done();
+    cluster.until("studio", "it may go", has_retired_drive);
+    cluster.stop("other");
+    protect(&cluster, &drive.join("Jobs"));
+    let status = cluster.status("studio");
+    assert!(
+        !has_retired_drive(&status) && status["volumes"].to_string().contains("those originals"),
+        "{status:#}"
+    );
+}

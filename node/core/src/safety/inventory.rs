@@ -111,7 +111,7 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
     }
     if let Some(drive) = computer.shared_drives.get(&volume) {
         causes.extend(drive.has_backlog.then_some(Cause::HoldsBacklog(volume)));
-        causes.extend(of_other_computers(node, volume, drive));
+        causes.extend(of_shared_drive(node, volume, drive));
     }
     if causes.is_empty() && stands_in_for_originals(node, evidence, staying, volume) {
         causes.push(Cause::StandsInForOriginals(volume));
@@ -119,12 +119,12 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
     causes
 }
 
-/// One drive can go between two computers, each with a backup folder, a guest or photos on it.
-fn of_other_computers(node: &Node, volume: VolumeId, drive: &SharedDrive) -> Vec<Cause> {
+/// One drive can hold several backup folders, and go between two computers, each with a guest or photos on it.
+fn of_shared_drive(node: &Node, volume: VolumeId, drive: &SharedDrive) -> Vec<Cause> {
     let is_in_use = |other: &&VolumeId| {
         // Nothing here can tell whether another library still needs its volume.
         let Some(host) = node.manifest().host_of(other) else { return true };
-        host != node.id()
+        **other != volume
             && !node.manifest().is_lost(&host)
             && !node.is_given_up(other)
             && (!node.is_leaving(other) || node.is_missed(other))
@@ -151,6 +151,7 @@ fn awaits_its_host(node: &Node, volume: VolumeId, is_retired_alone: bool) -> boo
 /// Whether erasing the drive with `volume` may destroy what lies at `location`. Drives that cannot be told apart count as one.
 fn shares_drive(node: &Node, drives: &Topology, location: &Location, volume: VolumeId) -> bool {
     location.volumes.contains(&volume)
+        || location.found_volumes.contains(&volume)
         || !location.is_system_drive && location.absent_volumes(node).any(|info| info.volume == volume)
         || drives.volume(volume).is_some()
             && node.apart_from(drives, &location.device, &location.found_volumes).volume(volume).is_none()
