@@ -118,6 +118,13 @@ impl Topology {
         Self::group(self.volumes.clone(), false)
     }
 
+    /// Like [`Self::with_sites_apart`], and no share is taken to lie on a member's drives. That guess may lower a verdict, but
+    /// must not make a shard look redundant, so whoever frees one checks this topology too.
+    pub fn with_shares_apart(&self) -> Self {
+        let apart = |view: &VolumeView| VolumeView { maybe_same_drive_as: BTreeSet::new(), ..view.clone() };
+        Self::group(self.volumes.iter().map(apart).collect(), false)
+    }
+
     fn group(volumes: Vec<VolumeView>, joins_visitors: bool) -> Self {
         let (places, place_of) = group_sites(&volumes, joins_visitors);
         let (mut units, unit_of) = group_volumes(&volumes, &place_of);

@@ -8,7 +8,7 @@ use safelight_proto::vocabulary::Rule;
 
 use crate::event::Shard;
 use crate::node::state::State;
-use crate::place::{RollView, Topology, evaluate, evaluate_roll};
+use crate::place::{RollStanding, RollView, Topology, evaluate, evaluate_roll};
 use crate::repair::NOWHERE;
 
 /// Whether the layout wants `shard` where it lies, or it waits there for the volume that the layout wants it on.
@@ -62,19 +62,27 @@ pub(super) fn is_enough(state: &State, roll: &RollId, promised: &BTreeSet<(Volum
     }
     // Literal copies are a matter of whole shoots.
     let rule = Rule { full: false, ..state.rule_of_surplus(body) };
-    let before = evaluate_roll(&state.topology().with_sites_apart(), &rule, &all);
+    let present = state.topology().with_sites_apart();
+    let before = evaluate_roll(&present, &rule, &all);
     let after = evaluate_roll(&topology, &rule, &rest);
     // Where the rule cannot be met, only what is all that is wanted may stand for it, and no vault's promise of what it
     // does not prove.
     let mut wanted = (0u16..).zip(&layout.volumes).filter(|(_, volume)| **volume != NOWHERE);
     let complete = wanted.all(|(index, volume)| stands.contains(&(index, *volume)));
-    let no_worse = complete
-        && after.readable
+    let is_no_worse_if_apart = || {
+        let before = evaluate_roll(&present.with_shares_apart(), &rule, &all);
+        is_no_worse(&before, &evaluate_roll(&topology.with_shares_apart(), &rule, &rest))
+    };
+    (after.met() || complete && is_no_worse(&before, &after) && is_no_worse_if_apart())
+        && state.spares_places(body, &rest)
+}
+
+fn is_no_worse(before: &RollStanding, after: &RollStanding) -> bool {
+    after.readable
         && after.copies.survives_volumes >= before.copies.survives_volumes
         && after.media >= before.media
         && after.offsite >= before.offsite
-        && before.sites.iter().filter(|(_, survives)| *survives).all(|site| after.sites.contains(site));
-    (after.met() || no_worse) && state.spares_places(body, &rest)
+        && before.sites.iter().filter(|(_, survives)| *survives).all(|site| after.sites.contains(site))
 }
 
 /// Like [`is_enough`], for literal copies, which are judged by whole shoots.
@@ -83,14 +91,19 @@ fn shoot_is_no_worse(state: &State, roll: &Roll, topology: &Topology, rest: &Rol
         let before = state.rolls_with_references(&ids);
         let swap = |view: &RollView| if view.roll == rest.roll { rest.clone() } else { view.clone() };
         let after: Vec<RollView> = before.iter().map(swap).collect();
-        let (before, after) =
-            (evaluate(&state.topology(), &rule, &before), evaluate(topology, &rule, &after));
-        after.met()
-            || !before.met()
-                && after.readable
-                && after.full_copies >= before.full_copies
-                && after.copies.survives_volumes >= before.copies.survives_volumes
-                && after.media >= before.media
-                && after.offsite >= before.offsite
+        let is_no_worse_on = |present: &Topology, staying: &Topology| {
+            let before = evaluate(present, &rule, &before);
+            let after = evaluate(staying, &rule, &after);
+            after.met()
+                || !before.met()
+                    && after.readable
+                    && after.full_copies >= before.full_copies
+                    && after.copies.survives_volumes >= before.copies.survives_volumes
+                    && after.media >= before.media
+                    && after.offsite >= before.offsite
+        };
+        let present = state.topology();
+        is_no_worse_on(&present, topology)
+            && is_no_worse_on(&present.with_shares_apart(), &topology.with_shares_apart())
     })
 }

@@ -109,8 +109,12 @@ fn may_go(state: &State, volume: &VolumeId, shard: &Shard, complete: bool) -> bo
         return true;
     }
     let wished_by = state.manifest().layout_author(&shard.roll);
+    let is_no_worse_if_apart = || {
+        let apart = topology.with_shares_apart();
+        evaluate_roll(&apart, &rule, &without).is_no_worse(&evaluate_roll(&apart, &rule, &kept))
+    };
     complete
-        && (after.is_no_worse(&before) || keeps_rule(&without))
+        && (after.is_no_worse(&before) && is_no_worse_if_apart() || keeps_rule(&without))
         && wished_by.is_some_and(|by| by == author || state.is_studio(&by))
 }
 
