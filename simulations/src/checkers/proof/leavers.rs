@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use safelight_core::world::machine::Power;
 use safelight_proto::id::{RollId, VolumeId};
 use safelight_proto::record::Leaver;
+use safelight_proto::vocabulary::Site;
 
 use super::truth::{Originals, survives};
 use super::{Claim, Examiner};
@@ -81,8 +82,23 @@ impl Examiner<'_> {
             });
             let harm = self.harm(*roll, &after, originals_after)?;
             let was_safe = self.harm(*roll, &before, originals).is_none()
+                && harm
+                    .place
+                    .is_none_or(|place| survives(&before, |volume| self.is_believed_at(volume, place)))
                 && self.shell.assess(&[*roll]).shoots()[0].verdict().is_safe();
             was_safe.then(|| harm.to_string())
+        })
+    }
+
+    /// Whether the drive's computer has `place` as its site, and has met no member elsewhere. If it is away on a trip, its
+    /// drives would survive that place by luck, which no node can know or is meant to preserve.
+    fn is_believed_at(&self, volume: &VolumeId, place: &Site) -> bool {
+        let simulation = self.simulation;
+        simulation.drives[volume].at.is_some_and(|at| {
+            let machine = &simulation.machines[at];
+            let was_seen =
+                simulation.book.met.iter().any(|(observer, other)| [*observer, *other].contains(&at));
+            machine.site == *place && (machine.real_place() == place || !was_seen)
         })
     }
 
