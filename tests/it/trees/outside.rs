@@ -67,6 +67,10 @@ fn a_job_on_an_unprotected_drive_counts_from_its_first_edit_until_it_is_protecte
     cluster.ask("studio", &words!["watch", "leave-out"]).done();
     write(&point, "Jobs/Rated/RAW/2.xmp", b"1 star");
     cluster.until("studio", "later work counts anew", |status| named(status) == ["Rated/RAW"]);
+    write(&point, "Jobs/Clone/RAW/2.xmp", b"3 stars");
+    cluster.until("studio", "a rating counts although another photo has the same", |status| {
+        named(status) == ["Clone/RAW", "Rated/RAW"]
+    });
     cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
     cluster.until("studio", "it is backed up", |status| status["verdict"] == "safe");
 }

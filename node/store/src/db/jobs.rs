@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
 use safelight_folders::history::order;
+use safelight_folders::tree::path_of;
 use safelight_proto::id::{Hash, HistoryId};
 use safelight_proto::journal::Item;
 
@@ -62,15 +63,9 @@ impl Store {
         self.with_job_index(|read| {
             let (index, changes) = (read.open_table(CONTENTS)?, read.open_table(CHANGES)?);
             let mut found: BTreeMap<HistoryId, BTreeMap<Vec<u8>, Past>> = BTreeMap::new();
-            for start in contents.iter().map(|hash| &hash.0[..16]) {
-                for row in index.range(start..)? {
-                    let (row, _) = row?;
-                    let Some((history, key)) =
-                        row.value().strip_prefix(start).and_then(<[u8]>::split_first_chunk)
-                    else {
-                        break;
-                    };
-                    found.entry(HistoryId(*history)).or_default().entry(key.to_vec()).or_default();
+            for hash in contents {
+                for (history, key) in keys_of(&index, hash)? {
+                    found.entry(history).or_default().entry(key).or_default();
                 }
             }
             for (history, keys) in &mut found {
@@ -86,10 +81,34 @@ impl Store {
         })
     }
 
+    /// The paths at which any folder has ever had this content.
+    pub fn paths_with(&self, content: &Hash) -> Result<Vec<Vec<u8>>> {
+        self.with_job_index(|read| {
+            let keys = keys_of(&read.open_table(CONTENTS)?, content)?;
+            Ok(keys.iter().map(|(_, key)| path_of(key).to_vec()).collect())
+        })
+    }
+
     fn with_job_index<T: Default>(&self, work: impl Fn(&redb::ReadTransaction) -> Result<T>) -> Result<T> {
         if self.read_journal(|read| Ok(optional(read, SHOOTS)?.is_none()))? {
             self.db.write(|write| JobIndex::open(write).map(drop))?;
         }
         self.read_journal(work)
     }
+}
+
+fn keys_of(
+    index: &impl ReadableTable<&'static [u8], ()>,
+    content: &Hash,
+) -> Result<Vec<(HistoryId, Vec<u8>)>> {
+    let start = &content.0[..16];
+    let mut keys = Vec::new();
+    for row in index.range(start..)? {
+        let (row, _) = row?;
+        let Some((history, key)) = row.value().strip_prefix(start).and_then(<[u8]>::split_first_chunk) else {
+            break;
+        };
+        keys.push((HistoryId(*history), key.to_vec()));
+    }
+    Ok(keys)
 }

@@ -3,16 +3,19 @@
 //! A drive may hold years of photos, so files are compared by their length first, and camera formats then by their first megabyte.
 //! That is enough to raise a gap. Nothing is cleared or erased because of it. All of this blocks.
 
+use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 use std::fs::Metadata;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
 use safelight_common::{Content, timing, wall_millis};
 use safelight_core::files::{Rank, is_photo, split};
 use safelight_drive::folder::marker::Marker;
 use safelight_folders::exclude::Exclusions;
+use safelight_folders::names::caseless;
+use safelight_folders::tree::last_name;
 use safelight_platform::fs::file::is_mount;
 use safelight_platform::fs::times::Times;
 use safelight_platform::path::portable;
@@ -32,8 +35,8 @@ const MIN_PHOTO_BYTES: u64 = 256;
 /// An older file is not read if the library has one of its length.
 const RECENT: Duration = Duration::from_secs(30 * 86_400);
 
-/// What was read of each file, by its path, length and modification time.
-pub type Readings = HashMap<(PathBuf, u64, Option<SystemTime>), Reading>;
+/// What was read of each file, by its path, length, and times of modification and change. An editor can put the first time back.
+pub type Readings = HashMap<(PathBuf, u64, i64, i64), Reading>;
 
 #[derive(Clone, Copy)]
 pub enum Reading {
@@ -103,13 +106,16 @@ struct Run<'a> {
     search: &'a Search<'a>,
     top: &'a Path,
     readings: &'a mut Readings,
+    /// The names under which folders have had a content. Thousands of sidecars can share one.
+    names: HashMap<Hash, HashSet<String>>,
     deadline: Instant,
 }
 
 impl Search<'_> {
     /// The search is breadth-first, so a job is found at its top folder.
     pub fn run(&self, top: &Path, readings: &mut Readings) -> Result<Jobs, StoreError> {
-        let mut run = Run { search: self, top, readings, deadline: Instant::now() + MAX_TIME };
+        let mut run =
+            Run { search: self, top, readings, names: HashMap::new(), deadline: Instant::now() + MAX_TIME };
         let mut found = BTreeMap::new();
         let is_covered = top.ancestors().any(|above| self.covered.contains(above));
         let mut queue = VecDeque::from_iter((!is_covered).then(|| (top.to_owned(), 0)));
@@ -259,7 +265,8 @@ impl Run<'_> {
 
     /// `None` if the file is not read, such as one that is only in a cloud.
     fn is_known(&mut self, path: &Path, meta: &Metadata) -> Result<Option<bool>, StoreError> {
-        let key = (path.to_owned(), meta.len(), meta.modified().ok());
+        let times = Times::at(path, meta);
+        let key = (path.to_owned(), meta.len(), times.modified_ns, times.changed_ns);
         let Some(reading) = self.readings.get(&key).copied().or_else(|| read(path).ok()) else {
             return Ok(None);
         };
@@ -268,8 +275,24 @@ impl Run<'_> {
         }
         Ok(Some(match reading {
             Reading::Head(head) => self.search.store.has_file_like(meta.len(), head)?,
-            Reading::Whole(hash) => !self.search.store.rolls_listing(meta.len(), hash)?.is_empty(),
+            Reading::Whole(hash) => {
+                !self.search.store.rolls_listing(meta.len(), hash)?.is_empty()
+                    && (is_picture(path) || !self.has_only_other_names(path, hash)?)
+            }
         }))
+    }
+
+    /// Whether folders have had this content, but never under this name. A sidecar's name says which photo it rates or edits, so
+    /// one that equals another photo's is still new work.
+    fn has_only_other_names(&mut self, path: &Path, content: Hash) -> Result<bool, StoreError> {
+        let names = match self.names.entry(content) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => {
+                let paths = self.search.store.paths_with(&content)?;
+                new.insert(paths.iter().map(|path| caseless(last_name(path))).collect())
+            }
+        };
+        Ok(!names.is_empty() && !names.contains(&caseless(last_name(&portable(path)))))
     }
 }
 
