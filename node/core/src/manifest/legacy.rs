@@ -8,7 +8,7 @@ use safelight_proto::record::{Body, Coding, Grace, Holding, Key, Leaver, Record,
 use safelight_proto::vocabulary::Rule;
 
 use super::view::{HIGH_NODE, LOW_NODE};
-use super::{Entry, Manifest};
+use super::{Entry, GIVEN_UP, Manifest};
 use crate::time::Now;
 
 impl Manifest {
@@ -64,7 +64,8 @@ impl Manifest {
     }
 
     /// What others hold of `roll` once `gone` is removed, by their own word: a thief may have said that their drives were his.
-    /// Vaults that he shut out come back with what they hold, unless they are `strangers`.
+    /// Vaults that he shut out come back with what they hold, unless they are `strangers`. An unplugged drive counts, because
+    /// a deletion that is kept erases its shards when it comes back.
     fn holdings_without(
         &self,
         roll: &RollId,
@@ -80,7 +81,8 @@ impl Manifest {
             };
             let key = Key::Volume(holding.volume, *host);
             let volume = self.get(&key).or_else(|| self.resting.get(&key))?;
-            (belongs && matches!(&volume.body, Body::Volume(info) if info.absent == 0)).then_some(holding)
+            (belongs && matches!(&volume.body, Body::Volume(info) if info.absent != GIVEN_UP))
+                .then_some(holding)
         })
     }
 

@@ -52,6 +52,10 @@ pub use view::*;
 /// again.
 pub const WAITING_BYTES: usize = 16 * 1024 * 1024;
 
+/// The value of `VolumeInfo::absent` for a volume that was given up or has died. It is so long ago that no node trusts the volume,
+/// and no real clock produces it.
+pub(crate) const GIVEN_UP: u64 = 1;
+
 /// A record as the core keeps it: without its bytes, which the store has, but for kinds that may have to be adopted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {

@@ -3,6 +3,7 @@
 use safelight_proto::record::{Adopt, Remove, Trash};
 
 use super::*;
+use crate::manifest::GIVEN_UP;
 use crate::node::Condition;
 
 pub(super) fn remove(n: u8, with_phrase: bool) -> Event {
@@ -147,6 +148,24 @@ fn what_only_the_removed_machine_still_has_stays_deleted() {
     world.tell(1, remove(3, true));
     world.pass(2_000);
     assert!(world.node(1).is_dead(&roll), "else it would be back as lost");
+}
+
+#[test]
+fn a_thiefs_deletion_is_undone_although_the_drives_that_have_the_roll_are_unplugged() {
+    for (absent, stays_deleted) in [(5_000, false), (GIVEN_UP, true)] {
+        let mut world = studios();
+        let roll = ingested(&mut world, 3, 60, 3);
+        world.pass(30_000);
+        world.tell(3, Event::Say(vec![Body::Trash(Trash::new(roll, true, BTreeSet::new()))]));
+        for n in [1, 2] {
+            let info = world.node(n).manifest().volume(&volume(n)).expect("known").1.clone();
+            world.tell(n, Event::Say(vec![Body::from(VolumeInfo { absent, ..info })]));
+        }
+        world.pass(2_000);
+        world.tell(1, remove(3, true));
+        world.pass(2_000);
+        assert_eq!(world.node(1).is_dead(&roll), stays_deleted, "absent since {absent}");
+    }
 }
 
 /// Lets in studio 5, which has no volume, beside the three sites. It meets studio 1 and vault 2.

@@ -11,8 +11,8 @@ use safelight_proto::id::{Hash, RollId, ShootId, VolumeId};
 use safelight_proto::record::{self, Roll};
 use safelight_proto::vocabulary::{Role, Rule, Site};
 
+use crate::manifest::GIVEN_UP;
 use crate::node::state::State;
-use crate::node::view::departure::GIVEN_UP;
 use crate::place::{CodingView, Holding, RollStanding, RollView, Topology, VolumeView, evaluate_roll};
 use crate::repair::NOWHERE;
 

@@ -3,10 +3,8 @@
 use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::record::{Body, Holding, Key, Leaver, Retired, Roll, VolumeInfo};
 
+use crate::manifest::GIVEN_UP;
 use crate::node::state::State;
-
-/// The time since when a volume is absent that was given up or has died: so long ago that nobody trusts in it, and no clock says so.
-pub(crate) const GIVEN_UP: u64 = 1;
 
 impl State {
     /// Whether `volume` was given up, and has not come back.

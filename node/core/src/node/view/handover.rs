@@ -5,10 +5,9 @@ use std::collections::BTreeSet;
 use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::record::{Body, Roll};
 
-use crate::manifest::Stage;
+use crate::manifest::{GIVEN_UP, Stage};
 use crate::node::state::State;
 use crate::node::view::consent::keeps_places;
-use crate::node::view::departure::GIVEN_UP;
 use crate::place::{RollStanding, evaluate_roll};
 
 impl State {

@@ -7,9 +7,9 @@ use safelight_proto::record::{BucketInfo, Grace, Leaver, Roll, VolumeInfo};
 use safelight_proto::vocabulary::{Role, Site};
 
 use super::sightings::Observations;
+use crate::manifest::GIVEN_UP;
 use crate::node::facts::pool::{Inputs, Pool, VolumeStatus};
 use crate::node::state::State;
-use crate::node::view::departure::GIVEN_UP;
 use crate::place::{Topology, VolumeView};
 
 /// Shards on a removable volume that lies somewhere unmounted count so long after they were last verified, milliseconds.
