@@ -201,12 +201,14 @@ async fn deal_with_copies(
         let (files, kept) = free(&checkout, Arc::clone(&copies))
             .await
             .map_or_else(|failure| (0, vec![failure.message.to_string()]), |done| (done.files, done.kept));
-        reporter.notice(notice!(
-            "Removed from {}: {}, at {}.",
-            checkout.mounted.folder.path,
-            counted(files, "copy", "copies"),
-            sample(&named)
-        ));
+        if files > 0 {
+            reporter.notice(notice!(
+                "Removed from {}: {}, at {}.",
+                checkout.mounted.folder.path,
+                counted(files, "copy", "copies"),
+                sample(&named)
+            ));
+        }
         is_all &= kept.is_empty();
         if !kept.is_empty() {
             reporter.notice(notice!(

@@ -36,8 +36,8 @@ pub fn page(document: &IngestDoc) -> String {
         (true, _) if document.safe_to_format => "SAFE TO FORMAT: all of it is protected. You can format the cards.\n",
         (true, Verdict::Safe { .. }) if has_card_to_keep => "What is stored is safe.\n",
         (true, Verdict::Safe { .. }) => {
-            "Stored on this computer. Do NOT format yet: some drives that keep it have not answered lately.\n\
-             Next: see which ones with `safelight status`. Once they are back, take the card in again\n"
+            "Stored on this computer. Do NOT format yet: a drive, computer or folder with one of its copies is not there.\n\
+             Next: see which one with `safelight status`. Once it is back, take the card in again\n"
         }
         (true, Verdict::CatchingUp) => {
             "Stored on this computer. Do NOT format yet: it is still being copied to other places.\n"
