@@ -1,5 +1,7 @@
 //! A job that has left the protected folders is not safe once it has new work.
 
+use std::path::Path;
+
 use safelight_common::QUICK_VARIABLE;
 use serde_json::Value;
 
@@ -71,6 +73,41 @@ fn a_job_on_an_unprotected_drive_counts_from_its_first_edit_until_it_is_protecte
     cluster.until("studio", "a rating counts although another photo has the same", |status| {
         named(status) == ["Clone/RAW", "Rated/RAW"]
     });
+    cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
+    cluster.until("studio", "it is backed up", |status| status["verdict"] == "safe");
+}
+
+#[test]
+fn a_job_counts_also_if_it_lies_loose_on_a_drive_or_in_the_home_folder() {
+    let mut cluster = Cluster::easily_safe();
+    let point = cluster.place("media/Client");
+    let Some(_drive) = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M") else { return };
+    let home = cluster.place("owner");
+    let jobs = cluster.place("Jobs");
+    let photo = "a photo of the wedding".repeat(40).into_bytes();
+    for top in [&point, &home, &jobs.join("Okafor")] {
+        write(top, "1.jpg", &photo);
+    }
+    write(&home, "notes.txt", b"no work of a job");
+    write(&home, "Documents/1.jpg", b"a scan");
+    cluster.stop("studio");
+    let variables = ["env", &format!("{QUICK_VARIABLE}=1"), &format!("HOME={}", home.display())];
+    let _studio = run_comparing(&cluster, &variables);
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    cluster.until("studio", "copies raise no alarm", |status| status["verdict"] == "safe");
+
+    write(&point, "1.xmp", b"5 stars");
+    write(&point, "Exports/1.jpg", b"an export");
+    write(&home, "1.xmp", b"2 stars");
+    let status = cluster.until("studio", "both are named", |status| {
+        status["not_backed_up"]["files"].as_u64() >= Some(3) && status["not_backed_up"]["under_way"] == 0
+    });
+    let mut tops = Vec::from_iter(named(&status).into_iter().map(Path::new));
+    tops.sort_unstable();
+    assert_eq!(tops, [&point, &home], "{status:#}");
+    assert_eq!(status["not_backed_up"]["files"], 3);
+
+    fs::rename(home.join("1.xmp"), jobs.join("Okafor/1.xmp")).expect("moved");
     cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
     cluster.until("studio", "it is backed up", |status| status["verdict"] == "safe");
 }

@@ -32,7 +32,9 @@ pub enum WorkingError {
     FolderFull { needed: String },
     #[error("the working folder cannot be written to: {reason}")]
     FolderUnwritable { reason: String },
-    #[error("'{shoot}' is not safe yet, or a drive or computer that keeps it does not answer, so nothing was removed")]
+    #[error(
+        "'{shoot}' is not safe yet, or a drive or computer that keeps it does not answer, so nothing was removed"
+    )]
     NotSafeYet { shoot: String },
     #[error("the originals of {shoot} are one of its copies; nothing was removed")]
     OriginalsCount { shoot: String, folder: String },

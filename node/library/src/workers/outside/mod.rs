@@ -200,7 +200,9 @@ fn survey(
     let name = drive_id.clone().unwrap_or_else(|| top.display().to_string());
     let inlet = Inlet::Drive(format!("{PREFIX}{name}"));
     let mut gaps = library.backlog.gaps(&inlet);
+    let is_home = home().is_some_and(|home| home == top);
     let search = Search {
+        is_home,
         store,
         shoots,
         // A card's own verdict accounts for its camera folders. A photo drive can have those, too, so the rest is searched.
@@ -215,11 +217,12 @@ fn survey(
     // A search that ran out of time proves nothing about the jobs that it did not reach.
     gaps.retain(|path, _| !jobs.is_complete && !jobs.found.contains_key(Path::new(path)));
     for (job, new_work) in jobs.found.iter().filter(|(_, new_work)| new_work.files > 0) {
+        let advice = if is_home && job == top { loose_files_advice() } else { advice(job, top) };
         let gap = Gap {
             files: new_work.files,
             is_under_way: !new_work.is_settled,
             mark: Some(new_work.mark),
-            ..file_gap(advice(job), None)
+            ..file_gap(advice, None)
         };
         gaps.insert(job.display().to_string(), gap);
     }
@@ -237,18 +240,31 @@ fn recorded_tops(store: &Store) -> Result<Vec<PathBuf>, StoreError> {
 }
 
 /// Blocks.
+fn home() -> Option<PathBuf> {
+    std::env::home_dir().map(|home| real(&home))
+}
+
+/// Blocks.
 fn roots() -> BTreeSet<PathBuf> {
-    let home = std::env::home_dir().map(|home| real(&home));
+    let home = home();
     let is_system_drive = |mount: &PathBuf| home.as_ref().is_some_and(|home| home.starts_with(mount));
     let drives = mounted().into_iter().filter(|mount| !is_system_drive(mount));
     drives.chain(home.clone().filter(|home| home.parent().is_some() && !GUARDS_HOME_FOLDERS)).collect()
 }
 
-fn advice(job: &Path) -> Notice {
-    let step = Step::WatchJobs { folder: job.parent().unwrap_or(job).display().to_string() };
+fn loose_files_advice() -> Notice {
     notice!(
         "job-outside",
-        "this folder is outside your protected folders, and has new or changed work among your jobs. If you work on it here, protect the folder that holds it: `{}`",
+        "this folder is outside your protected folders, and has loose photos of a job, with new or changed work. Move them into a protected folder"
+    )
+}
+
+fn advice(job: &Path, top: &Path) -> Notice {
+    let above = job.parent().filter(|_| job != top);
+    let step = Step::WatchJobs { folder: above.unwrap_or(job).display().to_string() };
+    notice!(
+        "job-outside",
+        "this folder is outside your protected folders, and has new or changed work among your jobs. If you work on it here, protect it: `{}`",
         step
     )
 }

@@ -88,6 +88,8 @@ pub struct Search<'a> {
     /// The jobs that had new work at the last search. They are compared in full, however old that work is by now.
     pub reported: BTreeSet<PathBuf>,
     pub exclusions: Exclusions,
+    /// The home folder holds much besides photos, so it is never a job as a whole. Only its loose files can be one.
+    pub is_home: bool,
 }
 
 pub struct Jobs {
@@ -122,7 +124,13 @@ impl Search<'_> {
         for _ in 0..MAX_FOLDERS {
             let Some((folder, depth)) = queue.pop_front() else { break };
             let listing = run.list(&folder);
-            let is_job = depth > 0 && run.is_job(&folder, &listing)?;
+            let is_home = depth == 0 && self.is_home;
+            if is_home && (self.reported.contains(top) || run.has_known_photos(&listing.files, false)?) {
+                let mut new_work = NewWork::default();
+                run.count_new(top, &listing.files, is_picture_or_sidecar, &mut new_work)?;
+                found.insert(top.to_owned(), new_work);
+            }
+            let is_job = !is_home && run.is_job(&folder, &listing)?;
             let new_work = if is_job { run.new_work(&folder, |_| true)? } else { NewWork::default() };
             if run.is_late() {
                 found.extend((new_work.files > 0).then_some((folder, new_work)));
@@ -144,6 +152,10 @@ impl Search<'_> {
 
 fn is_picture(path: &Path) -> bool {
     Rank::of(path.as_os_str().as_encoded_bytes()) < Rank::Sidecar
+}
+
+fn is_picture_or_sidecar(path: &Path) -> bool {
+    Rank::of(path.as_os_str().as_encoded_bytes()) <= Rank::Sidecar
 }
 
 impl Run<'_> {
@@ -221,7 +233,8 @@ impl Run<'_> {
     /// The other folders in a folder that holds mostly `jobs`. They are new jobs, or more parts of one, such as `Exports` beside `RAW`.
     fn beside(&self, jobs: &BTreeMap<PathBuf, NewWork>) -> Vec<PathBuf> {
         let mut all = Vec::new();
-        for above in BTreeSet::from_iter(jobs.keys().filter_map(|job| job.parent())) {
+        let below_top = jobs.keys().filter(|job| *job != self.top);
+        for above in BTreeSet::from_iter(below_top.filter_map(|job| job.parent())) {
             let holds_job = |folder: &PathBuf| {
                 jobs.range(folder.clone()..).next().is_some_and(|(job, _)| job.starts_with(folder))
             };
@@ -236,31 +249,41 @@ impl Run<'_> {
     }
 
     fn new_work(&mut self, job: &Path, counts: fn(&Path) -> bool) -> Result<NewWork, StoreError> {
-        let is_reported = self.search.reported.contains(job);
         let mut new_work = NewWork::default();
         let mut folders = vec![job.to_owned()];
         while let Some(folder) = folders.pop().filter(|_| !self.is_late()) {
             let listing = self.list(&folder);
             folders.extend(listing.folders);
-            for path in listing.files.iter().filter(|path| counts(path)) {
-                let Some(meta) =
-                    path.symlink_metadata().ok().filter(|meta| meta.len() > 0 && !self.is_late())
-                else {
-                    continue;
-                };
-                let times = Times::at(path, &meta);
-                let is_read = is_reported || age(times.modified_ns) < RECENT;
-                let is_new = !self.search.store.has_file_of_length(meta.len())?
-                    || is_read && self.is_known(path, &meta)? == Some(false);
-                if is_new {
-                    new_work.files += 1;
-                    new_work.mark = new_work.mark.wrapping_add(times.modified_ns as u64);
-                    new_work.is_settled |=
-                        age(times.changed_ns).min(age(times.modified_ns)) >= timing().file_overdue;
-                }
-            }
+            self.count_new(job, &listing.files, counts, &mut new_work)?;
         }
         Ok(new_work)
+    }
+
+    fn count_new(
+        &mut self,
+        job: &Path,
+        files: &[PathBuf],
+        counts: fn(&Path) -> bool,
+        new_work: &mut NewWork,
+    ) -> Result<(), StoreError> {
+        let is_reported = self.search.reported.contains(job);
+        for path in files.iter().filter(|path| counts(path)) {
+            let Some(meta) = path.symlink_metadata().ok().filter(|meta| meta.len() > 0 && !self.is_late())
+            else {
+                continue;
+            };
+            let times = Times::at(path, &meta);
+            let is_read = is_reported || age(times.modified_ns) < RECENT;
+            let is_new = !self.search.store.has_file_of_length(meta.len())?
+                || is_read && self.is_known(path, &meta)? == Some(false);
+            if is_new {
+                new_work.files += 1;
+                new_work.mark = new_work.mark.wrapping_add(times.modified_ns as u64);
+                new_work.is_settled |=
+                    age(times.changed_ns).min(age(times.modified_ns)) >= timing().file_overdue;
+            }
+        }
+        Ok(())
     }
 
     /// `None` if the file is not read, such as one that is only in a cloud.
@@ -292,8 +315,16 @@ impl Run<'_> {
                 new.insert(paths.iter().map(|path| caseless(last_name(path))).collect())
             }
         };
-        Ok(!names.is_empty() && !names.contains(&caseless(last_name(&portable(path)))))
+        let name = caseless(last_name(&portable(path)));
+        Ok(!names.is_empty() && !names.contains(&name) && !names.contains(&without_version_mark(&name)))
     }
+}
+
+/// A restore puts further versions beside a file, under names such as `IMG_1 (other edit 2).xmp`.
+fn without_version_mark(name: &str) -> String {
+    let unmarked =
+        name.rsplit_once(" (").and_then(|(stem, rest)| Some([stem, rest.split_once(')')?.1].concat()));
+    unmarked.unwrap_or_else(|| name.to_owned())
 }
 
 /// An edit of a TIFF or a catalog can keep its length and its beginning. One of a camera's formats does not.
@@ -322,5 +353,12 @@ mod tests {
         assert!(shoots.include("2026-06 smith wedding") && !shoots.include("Smith Wedding (done)"));
         assert!(!shoots.occur_in("Smith"));
         assert!(!shoots.occur_in("Longing"));
+    }
+
+    #[test]
+    fn a_restored_version_has_the_name_of_its_file() {
+        assert_eq!(without_version_mark("img_1 (other edit 2).xmp"), "img_1.xmp");
+        assert_eq!(without_version_mark("smith (done) (earlier 1).cr3.xmp"), "smith (done).cr3.xmp");
+        assert_eq!(without_version_mark("img_1.xmp"), "img_1.xmp");
     }
 }
