@@ -122,6 +122,24 @@ fn a_card_needs_its_originals_and_goes_to_the_backup_drive_once_that_is_back() {
     cluster.restore_all("studio", "back", &["--without", "friend"]);
 }
 
+#[test]
+fn last_weeks_job_on_an_unplugged_drive_does_not_hide_that_new_photos_lack_their_originals() {
+    let cluster = laptop();
+    let card = cluster.place("card");
+    let work = cluster.place("work");
+    one(&card, "DCIM/A.CR3", 1, 300_000);
+    work_in(&cluster, "studio", &work);
+    let first = cluster.ask("studio", &words!["ingest", card, "--shoot", "Last week", "--wait", "safe"]);
+    assert_eq!(first.done()["safe_to_format"], true);
+    cluster.ask("studio", &words!["volume", "eject", cluster.volume("studio", "usb")]).done();
+    one(&card, "DCIM/B.CR3", 2, 300_000);
+    let ingest = words!["ingest", card, "--shoot", "Hotel", "--wait", "safe"];
+    let without = cluster.ask("studio", &[&ingest[..], &words!["--no-working-copy"]].concat());
+    assert!(without.exit(3)["verdict"] == "at-risk" && without.err.contains("only 2 copies"), "{without:#?}");
+    let with = cluster.ask("studio", &ingest).done();
+    assert!(with["verdict"] == "safe" && with["safe_to_format"] == false, "{with:#}");
+}
+
 #[cfg(target_os = "linux")]
 #[test]
 fn an_original_that_rots_is_reported_and_mended_and_never_becomes_the_latest() {

@@ -1,7 +1,7 @@
 //! Whether a card may be formatted.
 //!
-//! The checks of drives and originals are costly, so the caller first asks without them. A check that is the only thing missing
-//! shows as [`Cause::DrivesUnchecked`] or [`Cause::OriginalsUnchecked`]; the caller then runs it and asks again.
+//! The checks of drives and originals are costly, so the caller first asks without them. A check that is needed shows as
+//! [`Cause::DrivesUnchecked`] or [`Cause::OriginalsUnchecked`]; the caller then runs it and asks again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,11 +9,11 @@ use safelight_proto::id::{NodeId, RollId};
 use safelight_proto::record::Roll;
 use safelight_proto::vocabulary::Rule;
 
-use super::concern::{Cause, Concern, Severity};
+use super::concern::{Cause, Concern, Severity, Verdict};
 use super::evidence::DriveCheck;
 use super::shoot::is_arriving;
 use crate::node::{Node, VisibleDrives};
-use crate::place::{RollView, evaluate};
+use crate::place::{RollView, Topology, evaluate};
 
 #[derive(Debug)]
 pub struct Card<'a> {
@@ -59,6 +59,14 @@ pub fn card_rolls(node: &Node, files: &BTreeMap<RollId, BTreeSet<u32>>) -> BTree
     Stored::of(node, files).rolls().collect()
 }
 
+/// The drives that a card's originals are judged beside: those that have passed the `check`, or without one those that are expected.
+pub fn drives_beside_originals(node: &Node, check: Option<&DriveCheck>) -> Topology {
+    match check {
+        Some(check) => node.doubting(node.staying_drives(), &check.unconfirmed).lately,
+        None => node.staying_drives().judged,
+    }
+}
+
 pub(super) fn concerns(node: &Node, card: &Card) -> Vec<Concern> {
     let stored = Stored::of(node, card.files);
     let mut concerns = stored.shard_concerns(node);
@@ -68,7 +76,11 @@ pub(super) fn concerns(node: &Node, card: &Card) -> Vec<Concern> {
         concerns.push(Cause::NothingStored.is(Severity::Minor));
     }
     if concerns.is_empty() {
-        concerns.extend(stored.check_concern(node, card));
+        concerns.extend(stored.drives_concern(node, card));
+    }
+    // A minor concern keeps the card but leaves its files safe, and that needs the originals, too.
+    if Verdict::of(&concerns).is_safe() {
+        concerns.extend(stored.originals_concern(node, card));
     }
     concerns.extend(card.intake.concerns());
     concerns
@@ -128,19 +140,23 @@ impl Stored {
         concerns
     }
 
-    /// Judges by the checks of drives and originals, once the records have no objection.
-    fn check_concern(&self, node: &Node, card: &Card) -> Option<Concern> {
+    /// Judges by the check of the drives, once the records have no objection.
+    fn drives_concern(&self, node: &Node, card: &Card) -> Option<Concern> {
         let Some(check) = card.check else { return Some(Cause::DrivesUnchecked.is(Severity::Minor)) };
-        if !check.unconfirmed.is_empty() && !self.is_protected_without(node, &check.unconfirmed) {
-            // A late answer may still come, so whoever waits for the card should ask again.
-            let is_only_late = self.is_protected_without(node, &check.unable);
-            return Some(Cause::DrivesUnconfirmed.is(Severity::unless_temporary(is_only_late)));
+        if check.unconfirmed.is_empty() || self.is_protected_without(node, &check.unconfirmed) {
+            return None;
         }
-        let confirmed = node.doubting(node.staying_drives(), &check.unconfirmed).lately;
+        // A late answer may still come, so whoever waits for the card should ask again.
+        let is_only_late = self.is_protected_without(node, &check.unable);
+        Some(Cause::DrivesUnconfirmed.is(Severity::unless_temporary(is_only_late)))
+    }
+
+    fn originals_concern(&self, node: &Node, card: &Card) -> Option<Concern> {
+        let drives = drives_beside_originals(node, card.check);
         let (rule, _) = self
             .by_rule
             .iter()
-            .find(|(rule, rolls)| rule.originals && !evaluate(&confirmed, &rule.whole(), rolls).met())?;
+            .find(|(rule, rolls)| rule.originals && !evaluate(&drives, &rule.whole(), rolls).met())?;
         match card.has_originals {
             None => Some(Cause::OriginalsUnchecked(*rule).is(Severity::Minor)),
             Some(false) => {

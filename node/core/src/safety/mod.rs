@@ -18,7 +18,7 @@ mod reliance;
 mod shoot;
 
 pub use self::action::{Action, Clearance, Refusal, Release, clear};
-pub use self::card::{Card, Intake, card_rolls};
+pub use self::card::{Card, Intake, card_rolls, drives_beside_originals};
 pub use self::concern::{Assessed, Cause, Concern, Severity, Verdict};
 pub use self::evidence::{
     Computer, DriveCheck, Evidence, Folder, FolderState, Guest, Health, History, Location, Originals, Shards,

@@ -13,6 +13,7 @@ use safelight_core::safety::{self, Action, Card, Cause, Clearance, DriveCheck, I
 use safelight_engine::Engine;
 use safelight_engine::workers::drives;
 use safelight_proto::id::{NodeId, RollId, ShootId};
+use safelight_proto::vocabulary::Rule;
 
 use super::suspects::is_accepted;
 use crate::backlog::Backlog;
@@ -96,10 +97,8 @@ impl CardVerdict {
         self.decision.as_ref().err().into_iter().flat_map(Refusal::causes)
     }
 
-    /// The cause that blocks the card, if there is only one.
-    fn only_cause(&self) -> Option<Cause> {
-        let mut causes = self.causes();
-        causes.next().filter(|_| causes.next().is_none())
+    fn causes_besides_originals(&self) -> impl Iterator<Item = Cause> {
+        self.causes().filter(|cause| rule_of_unchecked_originals(*cause).is_none())
     }
 }
 
@@ -147,37 +146,35 @@ pub(super) fn intake(card: &CardContents, backlog: &Backlog) -> Intake {
     Intake { is_complete: card.is_complete, damaged_files: damaged.count() as u64 }
 }
 
-/// Judges the `files` of a card, and updates the places of those that were moved. Drives and originals are checked only when
-/// nothing else blocks the card.
+/// Judges the `files` of a card, and updates the places of those that were moved. Drives are checked only when nothing else blocks
+/// the card, and originals only when the files would otherwise be safe.
 pub(super) async fn judge_files(
     engine: &Arc<Engine>,
     files: &mut Places,
     sources: &Sources,
     intake: Intake,
 ) -> Result<CardVerdict, Failure> {
-    let by_records = judge_by_records(engine, files, intake).await?;
-    if by_records.only_cause() != Some(Cause::DrivesUnchecked) {
-        return Ok(by_records);
+    let mut judged = judge_by_records(engine, files, intake).await?;
+    if judged.causes_besides_originals().eq([Cause::DrivesUnchecked]) {
+        let drives = Some(drives::refresh_fully(engine).await);
+        judged = ask(engine, files, intake, Checks { drives, has_originals: None }).await?;
+        let failed_check = judged.causes_besides_originals().next().is_some();
+        judged.failed_check = failed_check;
     }
-    let check = drives::refresh_fully(engine).await;
-    let checked =
-        ask(engine, files, intake, Checks { drives: Some(check.clone()), has_originals: None }).await?;
-    let Some(Cause::OriginalsUnchecked(rule)) = checked.only_cause() else {
-        return Ok(CardVerdict { failed_check: !checked.may_format(), ..checked });
-    };
-    let unconfirmed = check.unconfirmed.clone();
-    let confirmed =
-        engine.core.ask(move |node| node.doubting(node.staying_drives(), &unconfirmed).lately).await?;
-    let lacks_originals =
-        originals::card::lack(engine, files, sources, checked.rolls, rule, confirmed).await?;
-    let judged = ask(
-        engine,
-        files,
-        intake,
-        Checks { drives: Some(check), has_originals: Some(lacks_originals.is_none()) },
-    )
-    .await?;
-    Ok(CardVerdict { lacks_originals, ..judged })
+    let Some(rule) = judged.causes().find_map(rule_of_unchecked_originals) else { return Ok(judged) };
+    let check = judged.checks.drives.clone();
+    let drives = engine.core.ask(move |node| safety::drives_beside_originals(node, check.as_ref())).await?;
+    let lacks_originals = originals::card::lack(engine, files, sources, judged.rolls, rule, drives).await?;
+    let checks = Checks { has_originals: Some(lacks_originals.is_none()), ..judged.checks };
+    Ok(CardVerdict {
+        lacks_originals,
+        failed_check: judged.failed_check,
+        ..ask(engine, files, intake, checks).await?
+    })
+}
+
+fn rule_of_unchecked_originals(cause: Cause) -> Option<Rule> {
+    if let Cause::OriginalsUnchecked(rule) = cause { Some(rule) } else { None }
 }
 
 /// Judges without any check, so it never clears the card.

@@ -36,7 +36,7 @@ pub fn page(document: &IngestDoc) -> String {
         (true, _) if document.safe_to_format => "SAFE TO FORMAT: all of it is protected. You can format the cards.\n",
         (true, Verdict::Safe { .. }) if has_card_to_keep => "What is stored is safe.\n",
         (true, Verdict::Safe { .. }) => {
-            "Stored on this computer. Do NOT format yet: a drive, computer or folder with one of its copies is not there.\n\
+            "Stored on this computer. Do NOT format yet: a drive or computer that keeps some of these files is not there.\n\
              Next: see which one with `safelight status`. Once it is back, take the card in again\n"
         }
         (true, Verdict::CatchingUp) => {
