@@ -72,7 +72,7 @@ pub async fn expect_card(
 
 /// How an ingest ends.
 pub struct Protection {
-    /// The shoot's verdict, or that of the files if it is worse.
+    /// The verdict of the files, or that of the whole shoot's shards if it is worse.
     pub verdict: Verdict,
     /// What was waited for has come.
     pub reached: bool,
