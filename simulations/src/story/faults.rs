@@ -366,6 +366,7 @@ impl Simulation {
         home.volumes = self.machines[one].home.volumes.clone();
         self.observer.rolled_back(one, &home.memory());
         self.machines[one].home = home;
+        self.forget_failed_reads(one);
         self.boot_after(one, 10 * SECOND);
         Some(())
     }

@@ -145,6 +145,10 @@ impl Simulation {
         // Nobody has to set right what a thief did to it any more.
         entry.ransomed = false;
         self.say(machine, vec![Body::Trash(Trash::new(roll, all, BTreeSet::new()))]);
+        // The power failed while the record was written, so nobody was told that it was done.
+        if self.node(machine).is_none() {
+            self.book.rolls.entry(roll).and_modify(|entry| entry.wish = Wish::Unclear);
+        }
     }
 
     /// Whether a deleted roll surely comes back when `machine` takes it back now: enough of it lies on machines that hear of

@@ -30,6 +30,18 @@ impl<O: Observer> World<O> {
         self.stir();
     }
 
+    /// A machine's home was replaced by its backup, which lists shards that have failed to read since. Its node has to find out again.
+    pub fn forget_failed_reads(&mut self, machine: usize) {
+        let home = &self.machines[machine].home;
+        for (volume, drive) in &mut self.drives {
+            for (hash, state) in &mut drive.unreadable {
+                if *state == Unreadable::Noticed && home.row(volume, hash).is_some() {
+                    *state = Unreadable::Unnoticed;
+                }
+            }
+        }
+    }
+
     /// Reports a failed read to the node if the shard is unreadable rather than damaged. Returns whether it is.
     pub(super) fn report_unreadable(&mut self, machine: usize, volume: VolumeId, hash: Hash) -> bool {
         let state = self.drives.get_mut(&volume).and_then(|drive| drive.unreadable.get_mut(&hash));
