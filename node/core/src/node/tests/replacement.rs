@@ -42,6 +42,19 @@ fn a_new_server_is_filled_without_an_answer() {
 }
 
 #[test]
+fn a_server_is_replaced_although_its_dead_connection_outlasted_the_addition() {
+    let mut world = protected();
+    world.switch_off(3);
+    world.pass(10_000);
+    add_vault(&mut world, Media::Cloud, "another provider");
+    world.pass(30_000);
+    [1, 2].into_iter().for_each(|n| world.tell(n, Event::Disconnected(id(3))));
+    assert_eq!(asked_about(&world), [volume(4)]);
+    world.pass(90_000);
+    assert!(verdict(&world, 1) == Verdict::Safe && !world.disk(4).is_empty());
+}
+
+#[test]
 fn an_unlike_drive_moves_nothing_until_the_owner_answers() {
     let mut world = protected();
     switch_off(&mut world, 2);

@@ -10,6 +10,27 @@ use super::volumes::SILENT_AFTER_MS;
 use crate::node::facts::replacements::Replacement;
 use crate::node::state::State;
 
+/// A connection outlasts a computer that has lost its power by less than this.
+const DEAD_CONNECTION_MS: u64 = 120_000;
+/// A connected member publishes its head within this time after a volume is added.
+const HEAD_DELAY_MS: u64 = 5_000;
+
+/// The signs of life of a silent volume, in milliseconds since 1970.
+struct Silence {
+    /// The last sure one, or the owner's later word that the volume stays.
+    since: u64,
+    /// When the connection to its computer ended, which may be after that computer died.
+    disconnected: u64,
+}
+
+impl Silence {
+    /// Whether the volume was silent when another was `added`. A connection that lasted a little longer brought no head, so it was dead.
+    fn covers(&self, added: u64) -> bool {
+        let connected_for = self.disconnected.checked_sub(added);
+        added > self.since && connected_for.is_none_or(|ms| (HEAD_DELAY_MS..DEAD_CONNECTION_MS).contains(&ms))
+    }
+}
+
 impl State {
     /// The replacements to ask the owner about: some roll on the silent volume does not meet its rule without it.
     /// Goes through all rolls if there is a candidate.
@@ -46,9 +67,9 @@ impl State {
         let manifest = self.manifest();
         let mut found = BTreeMap::new();
         for (host, info) in manifest.each_volume() {
-            let Some(silent_since) = self.trusted_in_silence_since(&host, info) else { continue };
+            let Some(silence) = self.trusted_silence(&host, info) else { continue };
             let added = manifest.each_volume().filter(|(_, new)| {
-                new.since > silent_since && new.volume != info.volume && self.can_replace(new)
+                silence.covers(new.since) && new.volume != info.volume && self.can_replace(new)
             });
             // A new volume that has left again is no sign that the silent one will be back, so the question stays open.
             let ranked = added.map(|(new_host, new)| {
@@ -64,25 +85,23 @@ impl State {
         found
     }
 
-    /// For a silent volume that is still trusted: its last sign of life, or the owner's later word that it stays, in
-    /// milliseconds since 1970. A drive that was taken to a site of its own is not silent.
-    fn trusted_in_silence_since(&self, host: &NodeId, info: &VolumeInfo) -> Option<u64> {
+    /// `None` unless the volume is silent and still trusted. A drive that was taken to a site of its own is not silent.
+    fn trusted_silence(&self, host: &NodeId, info: &VolumeInfo) -> Option<Silence> {
         let manifest = self.manifest();
         let credible = |at: &u64| self.now().is_credible(*at);
-        let since = if info.absent != 0 {
-            info.absent
+        let (since, disconnected) = if info.absent != 0 {
+            (info.absent, 0)
         } else {
             // The head covers the time in which this node was off itself: members publish one when they learn of a new volume.
-            let answered = self.last_answer(host)?;
             let head = manifest.get(&Key::Head(*host)).map(|entry| entry.hlc.millis());
-            answered.max(head.filter(credible).unwrap_or(0))
+            (head.filter(credible).unwrap_or(0), self.last_answer(host)?)
         };
         let is_trusted = self.counts_within(self.grace(), host)
             && self.is_there_or_trusted(self.grace(), host, info)
             && !self.travels(host, info)
             && !self.is_leaving(&info.volume);
         let kept = manifest.kept_at(&info.volume).map_or(0, |at| at.millis());
-        is_trusted.then_some(since.max(kept))
+        is_trusted.then_some(Silence { since: since.max(kept), disconnected })
     }
 
     fn can_replace(&self, info: &VolumeInfo) -> bool {
