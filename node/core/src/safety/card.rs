@@ -78,7 +78,7 @@ pub(super) fn concerns(node: &Node, card: &Card) -> Vec<Concern> {
     if concerns.is_empty() {
         concerns.extend(stored.drives_concern(node, card));
     }
-    // A minor concern keeps the card but leaves its files safe, and that needs the originals, too.
+    // A minor concern blocks formatting but leaves the verdict safe, so the originals must be checked in that case, too.
     if Verdict::of(&concerns).is_safe() {
         concerns.extend(stored.originals_concern(node, card));
     }

@@ -30,7 +30,7 @@ impl<O: Observer> World<O> {
         self.stir();
     }
 
-    /// A machine's home was replaced by its backup, which lists shards that have failed to read since. Its node has to find out again.
+    /// Marks failed reads as unnoticed after a machine's home was restored from a backup that still lists those shards.
     pub fn forget_failed_reads(&mut self, machine: usize) {
         let home = &self.machines[machine].home;
         for (volume, drive) in &mut self.drives {

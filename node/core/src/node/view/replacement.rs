@@ -10,21 +10,22 @@ use super::volumes::SILENT_AFTER_MS;
 use crate::node::facts::replacements::Replacement;
 use crate::node::state::State;
 
-/// A connection outlasts a computer that has lost its power by less than this.
+/// An upper bound on the time until the connection to a dead computer times out.
 const DEAD_CONNECTION_MS: u64 = 120_000;
 /// A connected member publishes its head within this time after a volume is added.
 const HEAD_DELAY_MS: u64 = 5_000;
 
 /// The signs of life of a silent volume, in milliseconds since 1970.
 struct Silence {
-    /// The last sure one, or the owner's later word that the volume stays.
+    /// When the volume was last known to be alive, or when the owner confirmed that it stays, whichever is later.
     since: u64,
     /// When the connection to its computer ended, which may be after that computer died.
     disconnected: u64,
 }
 
 impl Silence {
-    /// Whether the volume was silent when another was `added`. A connection that lasted a little longer brought no head, so it was dead.
+    /// Whether the volume was already silent at the time `added`. A live member publishes a head soon after a volume is added.
+    /// If its connection instead ended shortly afterwards without one, the member is assumed to have been dead by then.
     fn covers(&self, added: u64) -> bool {
         let connected_for = self.disconnected.checked_sub(added);
         added > self.since && connected_for.is_none_or(|ms| (HEAD_DELAY_MS..DEAD_CONNECTION_MS).contains(&ms))

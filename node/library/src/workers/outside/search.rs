@@ -35,7 +35,7 @@ const MIN_PHOTO_BYTES: u64 = 256;
 /// An older file is not read if the library has one of its length.
 const RECENT: Duration = Duration::from_secs(30 * 86_400);
 
-/// What was read of each file, by its path, length, and times of modification and change. An editor can put the first time back.
+/// A cache of file hashes, keyed by path, length, mtime and ctime. The ctime is needed because an editor can restore the mtime.
 pub type Readings = HashMap<(PathBuf, u64, i64, i64), Reading>;
 
 #[derive(Clone, Copy)]
@@ -108,7 +108,7 @@ struct Run<'a> {
     search: &'a Search<'a>,
     top: &'a Path,
     readings: &'a mut Readings,
-    /// The names under which folders have had a content. Thousands of sidecars can share one.
+    /// The file names recorded for each content hash. Cached, because thousands of sidecars can have the same content.
     names: HashMap<Hash, HashSet<String>>,
     deadline: Instant,
 }
@@ -305,8 +305,8 @@ impl Run<'_> {
         }))
     }
 
-    /// Whether folders have had this content, but never under this name. A sidecar's name says which photo it rates or edits, so
-    /// one that equals another photo's is still new work.
+    /// Whether this content was recorded only under other file names. A sidecar's name links it to its photo, so it is new work
+    /// even if another photo has an identical sidecar.
     fn has_only_other_names(&mut self, path: &Path, content: Hash) -> Result<bool, StoreError> {
         let names = match self.names.entry(content) {
             Entry::Occupied(known) => known.into_mut(),
