@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use safelight_proto::id::{Hash, NodeId, RollId, ShootId, VolumeId};
-use safelight_proto::record::{Body, Coding, Grace, Holding, Key, Leaver, Record, RuleInfo, Trash};
+use safelight_proto::record::{
+    Body, Coding, Grace, Holding, Key, Leaver, Record, RuleInfo, Trash, VolumeFault, VolumeInfo,
+};
 use safelight_proto::vocabulary::Rule;
 
 use super::view::{HIGH_NODE, LOW_NODE};
@@ -50,10 +52,15 @@ impl Manifest {
     }
 
     /// Whether enough of `roll` is held elsewhere than at `gone` for any of its codings, whoever said that: a thief may have said
-    /// the roll anew, and then the true codings do not count.
+    /// the roll anew, and then the true codings do not count. A drive with unreadable shards has withdrawn them, but may hold enough.
     pub fn may_be_rebuilt(&self, roll: &RollId, gone: &NodeId, strangers: &BTreeSet<NodeId>) -> bool {
-        let held: Vec<_> =
-            self.holdings_without(roll, gone, strangers).flat_map(|holding| &holding.held).collect();
+        let mut held = Vec::new();
+        for (holding, volume) in self.holdings_without(roll, gone, strangers) {
+            if matches!(volume.fault, Some(VolumeFault::ReadDenied | VolumeFault::ReadFailed)) {
+                return true;
+            }
+            held.extend(&holding.held);
+        }
         let enough = |coding: &Coding| {
             let of_it = held.iter().filter(|(id, _)| *id == coding.coding);
             let indexes: BTreeSet<&u8> = of_it.flat_map(|(_, indexes)| indexes).collect();
@@ -71,7 +78,7 @@ impl Manifest {
         roll: &RollId,
         gone: &NodeId,
         strangers: &BTreeSet<NodeId>,
-    ) -> impl Iterator<Item = &Holding> {
+    ) -> impl Iterator<Item = (&Holding, &VolumeInfo)> {
         let said = self.entries.of_roll(roll).iter().chain(self.resting.of_roll(roll));
         said.filter_map(move |(_, entry)| {
             let (Body::Holding(holding), host) = (&entry.body, &entry.author) else { return None };
@@ -80,9 +87,10 @@ impl Manifest {
                 None => host != gone && self.members().get(host).is_some(),
             };
             let key = Key::Volume(holding.volume, *host);
-            let volume = self.get(&key).or_else(|| self.resting.get(&key))?;
-            (belongs && matches!(&volume.body, Body::Volume(info) if info.absent != GIVEN_UP))
-                .then_some(holding)
+            let Body::Volume(volume) = &self.get(&key).or_else(|| self.resting.get(&key))?.body else {
+                return None;
+            };
+            (belongs && volume.absent != GIVEN_UP).then_some((holding, &**volume))
         })
     }
 

@@ -168,6 +168,26 @@ fn a_thiefs_deletion_is_undone_although_the_drives_that_have_the_roll_are_unplug
     }
 }
 
+#[test]
+fn a_thiefs_deletion_is_undone_although_the_shards_of_the_roll_are_unreadable() {
+    let mut world = studios();
+    let roll = ingested(&mut world, 3, 60, 3);
+    world.pass(30_000);
+    world.tell(3, Event::Say(vec![Body::Trash(Trash::new(roll, true, BTreeSet::new()))]));
+    world.pass(2_000);
+    world.part_from_all(3);
+    for n in [1, 2] {
+        let hashes = world.node(n).ledger()[&volume(n)].keys().copied().collect();
+        world.tell(n, Event::ShardsUnreadable { volume: volume(n), hashes });
+        let info = world.node(n).manifest().volume(&volume(n)).expect("known").1.clone();
+        let fault = Some(record::VolumeFault::ReadDenied);
+        world.tell(n, Event::Say(vec![Body::from(VolumeInfo { fault, ..info })]));
+    }
+    world.tell(1, remove(3, true));
+    world.pass(2_000);
+    assert!(!world.node(1).is_dead(&roll));
+}
+
 /// Lets in studio 5, which has no volume, beside the three sites. It meets studio 1 and vault 2.
 pub(super) fn with_second_studio() -> World {
     let mut world = three_sites();
