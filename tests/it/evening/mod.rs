@@ -2,6 +2,7 @@
 
 mod advice;
 mod guests;
+mod ingest;
 #[cfg(target_os = "linux")]
 mod inventory;
 mod moving;

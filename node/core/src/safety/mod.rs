@@ -29,4 +29,4 @@ pub use self::inventory::Succession;
 pub use self::library::{Assessment, assess};
 pub use self::originals::{Fault, OriginalsFault, OriginalsJudge};
 pub use self::reliance::{Reliance, Silent};
-pub use self::shoot::{ShootAssessment, forecast};
+pub use self::shoot::{ShootAssessment, ShootAssessor, forecast};

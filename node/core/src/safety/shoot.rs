@@ -3,9 +3,9 @@
 use safelight_proto::id::RollId;
 
 use super::concern::{Cause, Concern, Severity, Verdict};
-use super::evidence::{Evidence, FolderState, Shoot};
+use super::evidence::{Evidence, Folder, FolderState, Health, Shoot};
 use super::originals::{OriginalsFault, OriginalsJudge};
-use crate::node::Node;
+use crate::node::{Node, VisibleDrives};
 use crate::place;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,21 +32,17 @@ impl ShootAssessment {
 
 /// Assesses every shoot, in the order of the evidence.
 pub(super) fn assess_shoots(node: &Node, evidence: &Evidence) -> Vec<ShootAssessment> {
-    let drives = evidence.drives;
-    let folders = &evidence.computer.folders;
-    let assessor = Assessor {
-        node,
-        evidence,
-        expected: OriginalsJudge::new(node, folders, &drives.judged),
-        answering: OriginalsJudge::new(node, folders, &drives.answering),
-        all_answer: drives.judged.volumes().iter().all(|view| drives.answering.volume(view.id).is_some()),
-    };
+    let assessor =
+        ShootAssessor::new(node, evidence.drives, &evidence.computer.folders, evidence.computer.health);
     evidence.shoots.iter().map(|shoot| assessor.assess(shoot)).collect()
 }
 
-struct Assessor<'a> {
+/// Assesses single shoots, exactly as the assessment of the library does.
+pub struct ShootAssessor<'a> {
     node: &'a Node,
-    evidence: &'a Evidence<'a>,
+    drives: &'a VisibleDrives,
+    folders: &'a [Folder],
+    health: Health,
     /// Judges originals beside the drives that answer or are expected back.
     expected: OriginalsJudge<'a>,
     /// Judges originals beside the drives that answer now.
@@ -54,8 +50,20 @@ struct Assessor<'a> {
     all_answer: bool,
 }
 
-impl Assessor<'_> {
-    fn assess(&self, shoot: &Shoot) -> ShootAssessment {
+impl<'a> ShootAssessor<'a> {
+    pub fn new(node: &'a Node, drives: &'a VisibleDrives, folders: &'a [Folder], health: Health) -> Self {
+        Self {
+            node,
+            drives,
+            folders,
+            health,
+            expected: OriginalsJudge::new(node, folders, &drives.judged),
+            answering: OriginalsJudge::new(node, folders, &drives.answering),
+            all_answer: drives.judged.volumes().iter().all(|view| drives.answering.volume(view.id).is_some()),
+        }
+    }
+
+    pub fn assess(&self, shoot: &Shoot) -> ShootAssessment {
         let finding = &shoot.shards.finding;
         let of_shards = Severity::of_shards(finding.judgement.verdict);
         // Only a studio knows its folders. Their state matters once the shards have done their part.
@@ -75,10 +83,7 @@ impl Assessor<'_> {
                 Some(Cause::Originals(fault).is(Severity::unless_temporary(is_arriving)))
             }
             (Some(severity), None) => Some(Cause::Shards.is(severity)),
-            (None, None) => {
-                let cannot_write = self.evidence.computer.health.cannot_write;
-                cannot_write.then_some(Cause::CannotWrite.is(Severity::CatchingUp))
-            }
+            (None, None) => self.health.cannot_write.then_some(Cause::CannotWrite.is(Severity::CatchingUp)),
         };
         ShootAssessment {
             concern,
@@ -93,12 +98,11 @@ impl Assessor<'_> {
     fn has_all_copies_within_reach(&self, shoot: &Shoot) -> bool {
         let rolls = || self.node.rolls_with_references(shoot.ids);
         // An unplugged folder is as silent as an unplugged backup drive, so it cannot stand in for one.
-        let folders = &self.evidence.computer.folders;
         let are_present =
-            shoot.originals.iter().all(|part| folders[part.folder].state == FolderState::Present);
+            shoot.originals.iter().all(|part| self.folders[part.folder].state == FolderState::Present);
         self.all_answer
             || are_present && self.answering.count(&shoot.originals, &shoot.rule, rolls).is_ok()
-            || self.node.completes_originals(&self.evidence.drives.answering, &shoot.rule.whole(), &rolls())
+            || self.node.completes_originals(&self.drives.answering, &shoot.rule.whole(), &rolls())
     }
 }
 

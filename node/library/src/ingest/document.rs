@@ -32,7 +32,7 @@ pub struct IngestDoc {
     pub rolls: Vec<RollDoc>,
     /// Every file that did not fail is stored here and was read back.
     pub stored: bool,
-    /// The verdict of these files at the end, or that of the whole shoot's pieces if it is worse.
+    /// The verdict of these files at the end, or that of the whole shoot if it is worse.
     pub verdict: Verdict,
     /// The card may be formatted: nothing failed and its files are safe.
     pub safe_to_format: bool,

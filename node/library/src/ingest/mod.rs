@@ -318,7 +318,7 @@ async fn store_and_wait(
     if request.wait == Wait::Safe {
         library.watches.send_gathered().await;
     }
-    let protection = protect(&library.engine, ids, &mut card, &request, reporter).await?;
+    let protection = protect(library, ids, &mut card, &request, reporter).await?;
     if request.wait == Wait::Safe && protection.reached {
         moments::spread(library, reporter).await?;
     }

@@ -8,19 +8,21 @@ use safelight_common::notice::public;
 use safelight_common::units::{bytes, counted};
 use safelight_common::{CardContents, Failure, Notice, Progress, Reporter, Step, Verdict, blocking, notice};
 use safelight_core::node::Node;
-use safelight_core::safety::Intake;
+use safelight_core::safety::{Intake, Shards, Shoot, ShootAssessor};
 use safelight_engine::Engine;
 use safelight_proto::id::{NodeId, RollId, ShootId};
 use safelight_proto::vocabulary::Rule;
 
-use super::card::{CardVerdict, files_of, judge_by_records, judge_files};
+use super::card::{CardVerdict, judge_by_records, judge_files};
 use super::error::IngestError;
 use super::{Ingest, Wait};
 use crate::context::{Library, StoredCard};
 use crate::ingest;
+use crate::originals::evidence::Folders;
 use crate::pending::Motion;
 use crate::pending::pending_bytes;
 use crate::remedy::{advise, cheapest};
+use crate::shoots::strictest;
 use crate::timetable::Timetable;
 
 /// The verdict is asked for this often.
@@ -72,7 +74,7 @@ pub async fn expect_card(
 
 /// How an ingest ends.
 pub struct Protection {
-    /// The verdict of the files, or that of the whole shoot's shards if it is worse.
+    /// The verdict of the files, or that of the whole shoot if it is worse.
     pub verdict: Verdict,
     /// What was waited for has come.
     pub reached: bool,
@@ -82,12 +84,13 @@ pub struct Protection {
 
 /// Judges the files of `card` that went to a shoot; with `--wait safe` once they are safe, or as soon as nothing can make them so.
 pub async fn protect(
-    engine: &Arc<Engine>,
+    library: &Arc<Library>,
     shoot: BTreeSet<ShootId>,
     card: &mut CardContents,
     request: &Ingest,
     reporter: &Reporter,
 ) -> Result<Protection, Failure> {
+    let engine = &library.engine;
     loop {
         let judged = wait_for(engine, card, request.wait, reporter).await?;
         let verdict = judged.verdict();
@@ -95,8 +98,7 @@ pub async fn protect(
         if request.by_listing {
             return Ok(Protection { verdict, reached, stored: judged });
         }
-        let mut all = files_of(engine, shoot.clone(), u64::MAX).await?;
-        let of_shoot = judge_by_records(engine, &mut all, Intake::WHOLE).await?.verdict();
+        let of_shoot = assess_shoot(library, shoot.clone()).await?;
         // A failed audit can set the files back between the two judgements. Then the wait goes on.
         let may_have_slipped = request.wait != Wait::Stored && reached && of_shoot == Verdict::CatchingUp;
         if !may_have_slipped
@@ -105,6 +107,23 @@ pub async fn protect(
             return Ok(Protection { verdict: verdict.max(of_shoot), reached, stored: judged });
         }
     }
+}
+
+/// The verdict that `status` gives the shoot with these ids.
+async fn assess_shoot(library: &Arc<Library>, ids: BTreeSet<ShootId>) -> Result<Verdict, Failure> {
+    let folders = Folders::gather(library).await?;
+    let engine = Arc::clone(&library.engine);
+    let assessed = library.engine.core.ask(move |node| {
+        let drives = node.visible_drives();
+        let rule = strictest(node, &ids);
+        let mut rolls = ids.iter().flat_map(|id| node.manifest().rolls_of(*id));
+        let name = rolls.find_map(|roll| engine.names.of(node, roll));
+        let shards = Shards::evaluate(node, &drives, &rule, None, &node.rolls_with_references(&ids));
+        let originals = folders.originals_of(&engine.names, &ids, name.as_deref());
+        let shoot = Shoot { ids: &ids, rule, shards: &shards, originals };
+        ShootAssessor::new(node, &drives, &folders.evidence, engine.health()).assess(&shoot).verdict()
+    });
+    Ok(assessed.await?.into())
 }
 
 async fn wait_for(
