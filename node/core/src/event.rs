@@ -42,6 +42,8 @@ pub enum Event {
     Connected(NodeId),
     /// A member is no longer within reach.
     Disconnected(NodeId),
+    /// The same, after nothing was heard on its connection for `silent_ms`. It may have been dead for that long.
+    TimedOut { peer: NodeId, silent_ms: u64 },
     /// A connected member is on this node's local network, as link-local discovery shows, or is no longer.
     /// [`Event::Disconnected`] implies the latter.
     Neighbour { peer: NodeId, present: bool },
@@ -144,6 +146,8 @@ pub enum Event {
     /// Shards could not be read, although their files are there and may be sound. They stop counting and are wanted again, but their
     /// files stay. Each counts again after [`Event::Brought`] or [`Event::Pulled`].
     ShardsUnreadable { volume: VolumeId, hashes: Vec<Hash> },
+    /// A shard was read after [`Effect::Reread`], and is sound.
+    ShardRead { volume: VolumeId, hash: Hash },
 }
 
 impl Remake {
@@ -276,6 +280,8 @@ pub enum Effect {
     FetchCatalog { hash: Hash, from: NodeId },
     /// Remove the catalog blob of a roll that is gone for good.
     DropCatalog(Hash),
+    /// Read the unconfirmed shards of a volume, until none is left.
+    Reread(VolumeId),
     /// Remove a shard file that the ledger has given up, or what came of it.
     Unlink(VolumeId, Hash),
     /// Remove what came of a shard that is wanted there no longer, if it did not become whole.

@@ -15,7 +15,7 @@ use crate::context::Engine;
 use crate::driver::Perform;
 use crate::holder::Holder;
 use crate::transfer;
-use crate::workers::{errands, remake};
+use crate::workers::{errands, remake, scrub};
 
 /// Someone who waits for the core.
 pub enum Waiting {
@@ -170,6 +170,9 @@ impl Perform for EffectRunner {
                 of = mass.of_files,
                 "too much is to go at once: the brake holds, this node gives up nothing until its owner says so"
             ),
+            Effect::Reread(volume) => {
+                self.runtime.spawn(scrub::read_unconfirmed(engine, volume));
+            }
             Effect::Forget(volume, hash) => self.forget(volume, hash),
             Effect::Unlink(volume, hash) => self.unlink(volume, hash),
         }

@@ -171,8 +171,15 @@ impl Running {
         let Self { engine, mut tasks, mut ended, .. } = self;
         in_time("its work", tasks.shutdown()).await;
         in_time("its notes", blocking(save)).await;
+        // The core would otherwise save these members as having answered just now.
+        let connected = engine.net.connected().into_keys();
+        let silent =
+            Vec::from_iter(connected.filter_map(|node| Some(timed_out(node, engine.net.silent_for(&node)?))));
         in_time("the network", engine.net.shutdown()).await;
         in_time("the core", async {
+            for event in silent {
+                engine.core.tell(event).await;
+            }
             engine.core.stop().await;
             // Its last commit is behind us when its end is told.
             let _ = ended.wait_for(Option::is_some).await;
@@ -287,7 +294,12 @@ async fn listen_to(engine: Arc<Engine>, tokens: Arc<Tokens>, mut events: mpsc::R
                 tracing::info!(%node, ?address, relayed, "connected");
                 engine.core.tell(Event::Connected(node)).await;
             }
-            NetEvent::Disconnected { node } => engine.core.tell(Event::Disconnected(node)).await,
+            NetEvent::Disconnected { node, silent_for: None } => {
+                engine.core.tell(Event::Disconnected(node)).await
+            }
+            NetEvent::Disconnected { node, silent_for: Some(silence) } => {
+                engine.core.tell(timed_out(node, silence)).await
+            }
             // A rehearsal has all its "places" on one network.
             NetEvent::Neighbour { .. } if engine.trust_declared => {}
             NetEvent::Neighbour { node, present } => {
@@ -350,4 +362,8 @@ async fn asked(engine: Arc<Engine>, tokens: Arc<Tokens>, from: NodeId, request: 
     if let Some(answer) = answer {
         reply.send(answer.encode().into());
     }
+}
+
+fn timed_out(peer: NodeId, silence: Duration) -> Event {
+    Event::TimedOut { peer, silent_ms: silence.as_millis() as u64 }
 }

@@ -51,6 +51,8 @@ pub(super) struct Peers {
     stretches: u64,
     /// The stretch that the engine knows of, and whether it knows the node as a member.
     told: BTreeMap<NodeId, (u64, bool)>,
+    /// The signs of the nodes in `told`. They outlive the connections, to tell how long those had been silent.
+    signs: BTreeMap<NodeId, Arc<HeardPeer>>,
     /// Nodes about which the engine may have to be told something.
     changed: BTreeSet<NodeId>,
     discovered: Discovered,
@@ -232,7 +234,8 @@ impl Peers {
                     self.told.remove(&node);
                     self.neighbours.remove(&node);
                     self.discovered.on_disconnected(&node);
-                    return Some(NetEvent::Disconnected { node });
+                    let silent_for = self.signs.remove(&node).and_then(|sign| sign.silent_for());
+                    return Some(NetEvent::Disconnected { node, silent_for });
                 }
                 (None, Some(_)) => return self.tell_connected(node),
                 (None, None) => {}
@@ -246,6 +249,7 @@ impl Peers {
         let peer = self.nodes.get(&node)?;
         let Connection { address, relayed, member, .. } = peer.summary()?;
         self.told.insert(node, (peer.stretch, member));
+        self.signs.extend(peer.links.values().next().map(|link| (node, Arc::clone(&link.sign))));
         // The node stays in `changed`: it may be a neighbour, too.
         Some(NetEvent::Connected { node, address, relayed, member })
     }
@@ -332,6 +336,20 @@ mod tests {
         assert!(peers.remove(NODE, id(2)));
         assert_eq!(told(&mut peers), "d");
         assert!(peers.nodes.is_empty() && peers.told.is_empty());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_end_of_a_silent_connection_tells_when_the_node_was_last_heard() {
+        for (quiet, expected) in [(TIMEOUTS.ping, None), (TIMEOUTS.silence, Some(TIMEOUTS.silence))] {
+            let mut peers = Peers::default();
+            peers.add(NODE, id(1), link(true));
+            assert_eq!(told(&mut peers), "m");
+            tokio::time::advance(quiet).await;
+            peers.remove(NODE, id(1));
+            assert!(
+                matches!(peers.news(), Some(NetEvent::Disconnected { silent_for, .. }) if silent_for == expected)
+            );
+        }
     }
 
     #[tokio::test]

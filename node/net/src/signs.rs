@@ -57,7 +57,12 @@ impl HeardPeers {
 
     /// Whether the node is connected and silent.
     pub fn is_silent(&self, node: &NodeId) -> bool {
-        self.nodes.lock().get(node).and_then(Weak::upgrade).is_some_and(|sign| sign.is_silent())
+        self.silent_for(node).is_some()
+    }
+
+    /// The time since the node was last heard, if it is connected and silent.
+    pub fn silent_for(&self, node: &NodeId) -> Option<Duration> {
+        self.nodes.lock().get(node).and_then(Weak::upgrade)?.silent_for()
     }
 
     /// Returns when the node is connected and silent.
@@ -85,8 +90,14 @@ impl HeardPeer {
     }
 
     pub fn is_silent(&self) -> bool {
+        self.silent_for().is_some()
+    }
+
+    /// The time since the node was last heard, if an answer is overdue.
+    pub fn silent_for(&self) -> Option<Duration> {
         let Last { heard, round_trip } = *self.last.lock();
-        heard.elapsed() > self.patience.ping + self.patience.answer + 2 * round_trip
+        Some(heard.elapsed())
+            .filter(|silence| *silence > self.patience.ping + self.patience.answer + 2 * round_trip)
     }
 }
 

@@ -165,7 +165,8 @@ impl Router {
             Event::Tick => self.tick(state),
             Event::Stopping => state.save_presence(),
             Event::Connected(peer) => self.connect(state, peer),
-            Event::Disconnected(peer) => self.disconnect(state, peer),
+            Event::Disconnected(peer) => self.disconnect(state, peer, 0),
+            Event::TimedOut { peer, silent_ms } => self.disconnect(state, peer, silent_ms),
             Event::Neighbour { peer, present } => state.set_neighbour(peer, present),
             Event::Asked { from, request: Request::Promise(roll), token }
                 if !state.manifest().members().is_removed(&from) =>
@@ -235,6 +236,7 @@ impl Router {
                 state.bury(volume, shards);
                 self.close_volume(state, volume);
             }
+            Event::ShardRead { volume, hash } => state.confirm_shard(volume, hash),
             Event::ShardBad { volume, hash } => self.drop_bad(state, volume, hash),
             Event::ShardsUnreadable { volume, hashes } => {
                 state.withdraw_unreadable(volume, &hashes);
@@ -334,8 +336,8 @@ impl Router {
         self.audits.look_again(state.now().steady);
     }
 
-    fn disconnect(&mut self, state: &mut Writer, peer: NodeId) {
-        state.disconnect(peer);
+    fn disconnect(&mut self, state: &mut Writer, peer: NodeId, silent_ms: u64) {
+        state.disconnect(peer, silent_ms);
         self.exchange.part(peer);
         self.transfer.part(&peer, state.now());
     }
@@ -344,7 +346,7 @@ impl Router {
     fn disconnect_removed(&mut self, state: &mut Writer) {
         let gone = |peer: &&NodeId| state.is_removed() || state.manifest().members().is_removed(peer);
         let gone: Vec<NodeId> = state.connected().iter().filter(gone).copied().collect();
-        gone.into_iter().for_each(|peer| self.disconnect(state, peer));
+        gone.into_iter().for_each(|peer| self.disconnect(state, peer, 0));
     }
 
     fn open_volume(&mut self, state: &mut Writer, volume: VolumeId, shards: Vec<Shard>) {

@@ -117,7 +117,7 @@ impl<O: Observer> World<O> {
             Event::Brought(shards) => {
                 shards.iter().for_each(|(volume, shard)| self.put(machine, *volume, shard));
             }
-            Event::Disconnected(peer) => {
+            Event::Disconnected(peer) | Event::TimedOut { peer, .. } => {
                 if let Some(peer) = self.machine_of(peer) {
                     self.network.disconnect(machine, peer, self.now);
                 }

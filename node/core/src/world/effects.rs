@@ -51,6 +51,7 @@ impl<O: Observer> World<O> {
                 self.schedule_tick(machine, self.now + SECOND);
                 self.begin(Job::new(machine, vec![from], Task::Catalog { hash, from }));
             }
+            Effect::Reread(_) => self.schedule_tick(machine, self.now + SECOND),
             Effect::DropCatalog(hash) => {
                 self.machines[machine].home.catalogs.remove(&hash);
             }

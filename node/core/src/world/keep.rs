@@ -24,6 +24,7 @@ impl<O: Observer> World<O> {
                 (true, false) => self.close(machine, volume),
                 (true, true) => {
                     self.adopt_readable(machine, volume);
+                    self.read_unconfirmed(machine, volume);
                     self.tell_volume(machine, volume);
                 }
                 (false, false) => self.tell_absent(machine, volume),

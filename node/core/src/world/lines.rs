@@ -140,7 +140,7 @@ impl<O: Observer> World<O> {
                 && let Some(noticed) = running.near.get_mut(&peer)
             {
                 *noticed = Some(at);
-                self.queue.push(at, Happening::Part(machine, life, peer));
+                self.queue.push(at, Happening::Part(machine, life, peer, at - self.now));
             }
         }
         self.fail_jobs(a, b);
@@ -148,7 +148,7 @@ impl<O: Observer> World<O> {
     }
 
     /// A machine notices that a line is gone, unless there is a new one by now.
-    pub(super) fn notice_parting(&mut self, machine: usize, life: u64, peer: usize) {
+    pub(super) fn notice_parting(&mut self, machine: usize, life: u64, peer: usize, silent_ms: u64) {
         let (now, id) = (self.now, self.machines[peer].id);
         if self.machines[machine].life != life || self.network.line(machine, peer).is_some() {
             return;
@@ -157,7 +157,7 @@ impl<O: Observer> World<O> {
         if running.near.get(&peer) == Some(&Some(now)) {
             running.near.remove(&peer);
             running.neighbours.remove(&peer);
-            self.hear(machine, Event::Disconnected(id));
+            self.hear(machine, Event::TimedOut { peer: id, silent_ms });
             self.stir();
         }
     }

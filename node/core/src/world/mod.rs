@@ -69,8 +69,8 @@ enum Happening {
     Arrive { from: usize, to: usize, line: u64, letter: Letter },
     /// Two machines try to connect.
     Dial(usize, usize),
-    /// A machine notices that its line to another is gone.
-    Part(usize, u64, usize),
+    /// A machine notices that its line to another is gone, so many milliseconds after it ended.
+    Part(usize, u64, usize, u64),
     /// A line whose one way is cut is given up.
     Break(usize, usize),
     /// A transfer comes to its end.
@@ -236,7 +236,9 @@ impl<O: Observer> World<O> {
             }
             Happening::Arrive { from, to, line, letter } => self.arrive(from, to, line, letter),
             Happening::Dial(a, b) => self.dial(a, b),
-            Happening::Part(machine, life, peer) => self.notice_parting(machine, life, peer),
+            Happening::Part(machine, life, peer, silent_ms) => {
+                self.notice_parting(machine, life, peer, silent_ms)
+            }
             Happening::Break(a, b) => {
                 if self.network.is_parted(a, b, self.now) {
                     self.hang_up(a, b);

@@ -88,7 +88,7 @@ pub(super) fn kind_of(event: &Event) -> u64 {
         Event::Tick => TICKED,
         Event::Configure(_) => 2,
         Event::Connected(_) => 3,
-        Event::Disconnected(_) => 4,
+        Event::Disconnected(_) | Event::TimedOut { .. } => 4,
         Event::Asked { .. } => 5,
         Event::Answered { .. } => 6,
         Event::Gossip { .. } => 7,

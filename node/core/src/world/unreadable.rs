@@ -31,6 +31,7 @@ impl<O: Observer> World<O> {
     }
 
     /// Marks failed reads as unnoticed after a machine's home was restored from a backup that still lists those shards.
+    /// The node cannot know of them until another member returns its later holding record.
     pub fn forget_failed_reads(&mut self, machine: usize) {
         let home = &self.machines[machine].home;
         for (volume, drive) in &mut self.drives {
@@ -62,6 +63,22 @@ impl<O: Observer> World<O> {
             self.stir();
         }
         true
+    }
+
+    /// Reads the shards that the node will not claim before that.
+    pub(crate) fn read_unconfirmed(&mut self, machine: usize, volume: VolumeId) {
+        let Some(node) = self.node(machine) else { return };
+        for hash in Vec::from_iter(node.unconfirmed_shards(volume).map(|shard| shard.hash)) {
+            if !self.can_read(machine, volume) {
+                return;
+            }
+            if self.drives.get(&volume).and_then(|drive| drive.file(&hash)).is_some_and(|file| file.intact) {
+                self.hear(machine, Event::ShardRead { volume, hash });
+            } else {
+                self.set_aside(machine, volume, hash);
+            }
+            self.stir();
+        }
     }
 
     /// Reports the shards of an open volume that were withdrawn and can be read again.

@@ -1,6 +1,7 @@
 //! What the network tells the engine.
 
 use std::fmt;
+use std::time::Duration;
 
 use bytes::Bytes;
 use libp2p::PeerId;
@@ -55,8 +56,8 @@ pub enum NetEvent {
         /// Whether it carries the member protocols.
         member: bool,
     },
-    /// The last connection of a node is gone.
-    Disconnected { node: NodeId },
+    /// The last connection of a node is gone. `silent_for` is the time since the node was last heard, if an answer was overdue.
+    Disconnected { node: NodeId, silent_for: Option<Duration> },
     /// A connected member is found on the local network, or no longer. `Disconnected` implies the latter.
     Neighbour { node: NodeId, present: bool },
     /// A request. Dropping `reply` refuses it.

@@ -289,6 +289,11 @@ impl NetHandle {
         self.views.signs.is_silent(node)
     }
 
+    /// The time since the node was last heard, if it [is silent](Self::is_silent).
+    pub fn silent_for(&self, node: &NodeId) -> Option<Duration> {
+        self.views.signs.silent_for(node)
+    }
+
     /// Returns once the node [is silent](Self::is_silent).
     pub async fn silence(&self, node: &NodeId) {
         self.views.signs.silence(node).await;

@@ -120,7 +120,7 @@ async fn engine(mut events: mpsc::Receiver<NetEvent>, tell: mpsc::UnboundedSende
     while let Some(event) = events.recv().await {
         let seen = match event {
             NetEvent::Connected { node, member, .. } => Seen::Connected(node, member),
-            NetEvent::Disconnected { node } => Seen::Disconnected(node),
+            NetEvent::Disconnected { node, .. } => Seen::Disconnected(node),
             NetEvent::Request { from, channel, bytes, reply } => {
                 reply.send(bytes);
                 Seen::Request(from, channel)

@@ -12,6 +12,8 @@ pub(crate) struct Ledger {
     volumes: BTreeMap<VolumeId, BTreeMap<Hash, Shard>>,
     /// Where the shards of each roll are in the map above.
     rolls: BTreeSet<(RollId, VolumeId, Hash)>,
+    /// Shards that have to be read before they are claimed again.
+    unconfirmed: BTreeSet<(VolumeId, Hash)>,
 }
 
 impl Ledger {
@@ -47,18 +49,38 @@ impl Ledger {
     pub(crate) fn close(&mut self, volume: &VolumeId) {
         for (hash, shard) in self.volumes.remove(volume).unwrap_or_default() {
             self.rolls.remove(&(shard.roll, *volume, hash));
+            self.unconfirmed.remove(&(*volume, hash));
         }
     }
 
     pub(crate) fn put(&mut self, volume: VolumeId, shard: Shard) {
         self.volumes.entry(volume).or_default().insert(shard.hash, shard);
         self.rolls.insert((shard.roll, volume, shard.hash));
+        self.confirm(volume, shard.hash);
     }
 
     pub(crate) fn remove(&mut self, volume: &VolumeId, hash: &Hash) -> Option<Shard> {
         let shard = self.volumes.get_mut(volume)?.remove(hash)?;
         self.rolls.remove(&(shard.roll, *volume, *hash));
+        self.unconfirmed.remove(&(*volume, *hash));
         Some(shard)
+    }
+
+    pub(crate) fn unconfirmed(&self, volume: VolumeId) -> impl Iterator<Item = &Shard> {
+        let places = self.unconfirmed.range((volume, Hash([0; _]))..=(volume, Hash([0xff; _])));
+        places.filter_map(|(volume, hash)| self.get(volume, hash))
+    }
+
+    pub(crate) fn is_confirmed(&self, volume: VolumeId, hash: Hash) -> bool {
+        !self.unconfirmed.contains(&(volume, hash))
+    }
+
+    pub(crate) fn unconfirm(&mut self, volume: VolumeId, hash: Hash) {
+        self.unconfirmed.insert((volume, hash));
+    }
+
+    pub(crate) fn confirm(&mut self, volume: VolumeId, hash: Hash) {
+        self.unconfirmed.remove(&(volume, hash));
     }
 
     /// Whether a shard of `roll` lies here only until its destination has it.

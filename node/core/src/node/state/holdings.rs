@@ -3,17 +3,55 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{Hash, RollId, VolumeId};
-use safelight_proto::record::{Body, Holding};
+use safelight_proto::record::{Body, Holding, Key};
 
-use crate::event::{Shard, Write};
-use crate::node::state::Writer;
+use crate::event::{Effect, Shard, Write};
+use crate::node::state::{State, Writer};
+
+impl State {
+    /// The shards on `volume` that count only after they have been read again.
+    pub fn unconfirmed_shards(&self, volume: VolumeId) -> impl Iterator<Item = &Shard> {
+        self.ledger.unconfirmed(volume)
+    }
+}
 
 impl Writer<'_> {
     /// Opens a volume. After a crash between ledger and records, or with a restored record store, the ledger is the truth.
     pub(crate) fn open_volume(&mut self, volume: VolumeId, shards: Vec<Shard>) {
         self.state.mark_all();
+        let rolls: BTreeSet<RollId> = shards.iter().map(|shard| shard.roll).collect();
         self.state.ledger.open(volume, shards);
+        rolls.into_iter().for_each(|roll| self.unconfirm_withdrawn(volume, roll));
         self.declare_volume(volume);
+    }
+
+    /// Has the shards of `roll` read again that the ledger lists, and this node's last holding record does not. The ledger may come
+    /// from a backup of the home that is older than a failed read. Buckets are checked against their listing instead.
+    pub(super) fn unconfirm_withdrawn(&mut self, volume: VolumeId, roll: RollId) {
+        let said = self.manifest.get(&Key::Holding(roll, volume, self.id())).map(|entry| &entry.body);
+        let Some(Body::Holding(said)) = said else { return };
+        let mut withdrawn = self.claimable(volume, &roll);
+        withdrawn.retain(|shard| {
+            !said
+                .held
+                .iter()
+                .any(|(coding, indexes)| *coding == shard.coding && indexes.contains(&shard.index))
+        });
+        if withdrawn.is_empty()
+            || self.manifest.volume(&volume).is_some_and(|(_, info)| info.bucket.is_some())
+        {
+            return;
+        }
+        if self.unconfirmed_shards(volume).next().is_none() {
+            self.step.effects.push(Effect::Reread(volume));
+        }
+        withdrawn.into_iter().for_each(|shard| self.state.ledger.unconfirm(volume, shard.hash));
+    }
+
+    pub(crate) fn confirm_shard(&mut self, volume: VolumeId, hash: Hash) {
+        self.state.ledger.confirm(volume, hash);
+        let roll = self.ledger.get(&volume, &hash).map(|shard| shard.roll);
+        self.declare(volume, roll);
     }
 
     pub(crate) fn close_volume(&mut self, volume: &VolumeId) {
@@ -78,6 +116,7 @@ impl Writer<'_> {
         if !self.am_studio() && shards.iter().any(is_listed) {
             shards.retain(is_listed);
         }
+        shards.retain(|shard| self.ledger.is_confirmed(volume, shard.hash));
         shards
     }
 

@@ -58,6 +58,7 @@ impl Writer<'_> {
             self.declare_all();
         }
         for (volume, roll) in claims {
+            self.unconfirm_withdrawn(volume, roll);
             self.declare(volume, [roll]);
         }
         merged

@@ -16,16 +16,18 @@ impl Writer<'_> {
     pub(crate) fn connect(&mut self, peer: NodeId) {
         let first = self.state.presence.connect(peer, self.state.now);
         if first || self.memory().heard.get(&peer).is_none_or(|heard| !heard.near) {
-            self.save_heard(peer, true);
+            self.save_heard(peer);
         }
         self.revoke_loss(peer);
         self.state.replacements.invalidate();
         self.state.dirty.mark_unsettled();
     }
 
-    pub(crate) fn disconnect(&mut self, peer: NodeId) {
-        self.state.presence.disconnect(peer, self.state.now);
-        self.save_heard(peer, false);
+    pub(crate) fn disconnect(&mut self, peer: NodeId, silent_ms: u64) {
+        let now = self.state.now;
+        self.state.presence.disconnect(peer, now);
+        let wall = self.state.presence.last_answer(&peer, now).min(now.wall.saturating_sub(silent_ms));
+        self.state.persisted.set_heard(peer, false, wall, self.step);
         self.state.replacements.invalidate();
         self.state.dirty.mark_unsettled();
     }
@@ -54,13 +56,13 @@ impl Writer<'_> {
     /// Saves who is connected, and the running time.
     pub(crate) fn save_presence(&mut self) {
         self.state.presence.note_saved(self.state.now);
-        self.connected().clone().into_iter().for_each(|peer| self.save_heard(peer, true));
+        self.connected().clone().into_iter().for_each(|peer| self.save_heard(peer));
         self.state.persisted.save_time(self.step);
     }
 
-    fn save_heard(&mut self, peer: NodeId, near: bool) {
+    fn save_heard(&mut self, peer: NodeId) {
         let wall = self.state.presence.last_answer(&peer, self.state.now);
-        self.state.persisted.set_heard(peer, near, wall, self.step);
+        self.state.persisted.set_heard(peer, true, wall, self.step);
     }
 
     /// On a studio, declares a peer not lost that has just connected or answered. An open connection is no such proof: it

@@ -43,15 +43,19 @@ fn a_new_server_is_filled_without_an_answer() {
 
 #[test]
 fn a_server_is_replaced_although_its_dead_connection_outlasted_the_addition() {
-    let mut world = protected();
-    world.switch_off(3);
-    world.pass(10_000);
-    add_vault(&mut world, Media::Cloud, "another provider");
-    world.pass(30_000);
-    [1, 2].into_iter().for_each(|n| world.tell(n, Event::Disconnected(id(3))));
-    assert_eq!(asked_about(&world), [volume(4)]);
-    world.pass(90_000);
-    assert!(verdict(&world, 1) == Verdict::Safe && !world.disk(4).is_empty());
+    for outlasts_ms in [1_000, 30_000, 200_000] {
+        let mut world = protected();
+        world.switch_off(3);
+        world.pass(10_000);
+        add_vault(&mut world, Media::Cloud, "another provider");
+        world.pass(outlasts_ms);
+        for n in [1, 2] {
+            world.tell(n, Event::TimedOut { peer: id(3), silent_ms: 10_000 + outlasts_ms });
+        }
+        assert_eq!(asked_about(&world), [volume(4)], "{outlasts_ms}");
+        world.pass(90_000);
+        assert!(verdict(&world, 1) == Verdict::Safe && !world.disk(4).is_empty(), "{outlasts_ms}");
+    }
 }
 
 #[test]

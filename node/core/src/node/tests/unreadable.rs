@@ -36,6 +36,31 @@ fn an_unreadable_shard_counts_for_nobody_until_it_is_read_again() {
 }
 
 #[test]
+fn a_restored_home_reads_a_shard_again_that_it_had_withdrawn_since_the_backup() {
+    for is_readable in [false, true] {
+        let (mut world, _) = moved(HOUR);
+        let shard = only_shard(&world, 2, 3);
+        let backup = world.machines[world.machine_of(&id(2)).expect("known")].home.clone();
+        world.deny_reads(volume(3), shard.hash);
+        world.tell(2, Event::ShardsUnreadable { volume: volume(3), hashes: vec![shard.hash] });
+        world.pass(2 * SECOND);
+        let machine = world.machine_of(&id(2)).expect("known");
+        world.machines[machine].home = backup;
+        world.restart(2);
+        world.meet_all(2);
+        world.pass(5 * SECOND);
+        assert!(!is_claimed(&world, 1, &shard, 3) && !is_claimed(&world, 2, &shard, 3));
+        if is_readable {
+            world.allow_reads(volume(3));
+        }
+        world.read_unconfirmed(machine, volume(3));
+        world.pass(2 * SECOND);
+        assert_eq!(is_claimed(&world, 1, &shard, 3), is_readable);
+        assert_eq!(world.node(2).unconfirmed_shards(volume(3)).count(), 0);
+    }
+}
+
+#[test]
 fn a_drive_that_may_not_be_opened_is_not_trusted_like_an_unplugged_one() {
     let mut world = three_sites();
     let roll = ingested(&mut world, 1, 80, 1);

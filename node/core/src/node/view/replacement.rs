@@ -10,28 +10,6 @@ use super::volumes::SILENT_AFTER_MS;
 use crate::node::facts::replacements::Replacement;
 use crate::node::state::State;
 
-/// An upper bound on the time until the connection to a dead computer times out.
-const DEAD_CONNECTION_MS: u64 = 120_000;
-/// A connected member publishes its head within this time after a volume is added.
-const HEAD_DELAY_MS: u64 = 5_000;
-
-/// The signs of life of a silent volume, in milliseconds since 1970.
-struct Silence {
-    /// When the volume was last known to be alive, or when the owner confirmed that it stays, whichever is later.
-    since: u64,
-    /// When the connection to its computer ended, which may be after that computer died.
-    disconnected: u64,
-}
-
-impl Silence {
-    /// Whether the volume was already silent at the time `added`. A live member publishes a head soon after a volume is added.
-    /// If its connection instead ended shortly afterwards without one, the member is assumed to have been dead by then.
-    fn covers(&self, added: u64) -> bool {
-        let connected_for = self.disconnected.checked_sub(added);
-        added > self.since && connected_for.is_none_or(|ms| (HEAD_DELAY_MS..DEAD_CONNECTION_MS).contains(&ms))
-    }
-}
-
 impl State {
     /// The replacements to ask the owner about: some roll on the silent volume does not meet its rule without it.
     /// Goes through all rolls if there is a candidate.
@@ -68,9 +46,9 @@ impl State {
         let manifest = self.manifest();
         let mut found = BTreeMap::new();
         for (host, info) in manifest.each_volume() {
-            let Some(silence) = self.trusted_silence(&host, info) else { continue };
+            let Some(silent_since) = self.trusted_silence(&host, info) else { continue };
             let added = manifest.each_volume().filter(|(_, new)| {
-                silence.covers(new.since) && new.volume != info.volume && self.can_replace(new)
+                new.since > silent_since && new.volume != info.volume && self.can_replace(new)
             });
             // A new volume that has left again is no sign that the silent one will be back, so the question stays open.
             let ranked = added.map(|(new_host, new)| {
@@ -86,23 +64,24 @@ impl State {
         found
     }
 
+    /// When the volume was last known to be alive, or the owner confirmed that it stays, in milliseconds since 1970.
     /// `None` unless the volume is silent and still trusted. A drive that was taken to a site of its own is not silent.
-    fn trusted_silence(&self, host: &NodeId, info: &VolumeInfo) -> Option<Silence> {
+    fn trusted_silence(&self, host: &NodeId, info: &VolumeInfo) -> Option<u64> {
         let manifest = self.manifest();
         let credible = |at: &u64| self.now().is_credible(*at);
-        let (since, disconnected) = if info.absent != 0 {
-            (info.absent, 0)
+        let since = if info.absent != 0 {
+            info.absent
         } else {
             // The head covers the time in which this node was off itself: members publish one when they learn of a new volume.
             let head = manifest.get(&Key::Head(*host)).map(|entry| entry.hlc.millis());
-            (head.filter(credible).unwrap_or(0), self.last_answer(host)?)
+            head.filter(credible).unwrap_or(0).max(self.last_answer(host)?)
         };
         let is_trusted = self.counts_within(self.grace(), host)
             && self.is_there_or_trusted(self.grace(), host, info)
             && !self.travels(host, info)
             && !self.is_leaving(&info.volume);
         let kept = manifest.kept_at(&info.volume).map_or(0, |at| at.millis());
-        is_trusted.then_some(Silence { since: since.max(kept), disconnected })
+        is_trusted.then_some(since.max(kept))
     }
 
     fn can_replace(&self, info: &VolumeInfo) -> bool {

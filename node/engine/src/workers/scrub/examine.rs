@@ -1,7 +1,9 @@
 //! One shard, read from the medium and judged.
 
-use safelight_common::Notice;
-use safelight_core::event::Shard;
+use std::sync::Arc;
+
+use safelight_common::{Notice, timing};
+use safelight_core::event::{Event, Shard};
 use safelight_drive::DriveError;
 use safelight_platform::fs::direct::is_fault_of_medium;
 use safelight_proto::id::VolumeId;
@@ -61,6 +63,22 @@ pub async fn examine(
         false => {
             open.check()?;
             Ok(Finding::Unread("it is bad and could not be moved aside".into()))
+        }
+    }
+}
+
+/// Reads the shards of `volume` that the core does not claim before that. Each is then confirmed, withdrawn or moved aside.
+pub(crate) async fn read_unconfirmed(engine: Arc<Engine>, volume: VolumeId) {
+    let mut previous = None;
+    while let Ok(Some(shard)) =
+        engine.core.ask(move |node| node.unconfirmed_shards(volume).next().copied()).await
+    {
+        // The last read had no result, for example because the drive did not answer.
+        if previous.replace(shard.hash) == Some(shard.hash) {
+            tokio::time::sleep(timing().max_pause).await;
+        }
+        if matches!(examine(&engine, volume, &shard, |_| true).await, Ok(Finding::Good)) {
+            let _ = engine.core.settle(Event::ShardRead { volume, hash: shard.hash }).await;
         }
     }
 }

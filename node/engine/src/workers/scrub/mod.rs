@@ -14,6 +14,7 @@ mod examine;
 mod pace;
 mod rounds;
 
+pub(crate) use self::examine::read_unconfirmed;
 pub use self::examine::{Finding, examine};
 pub(crate) use self::rounds::Scrubber;
 pub use self::rounds::finish;
