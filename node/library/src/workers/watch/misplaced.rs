@@ -30,6 +30,10 @@ pub async fn report(folder: &Folder) {
     let found = folder.with(move |folder| {
         let is_exposed = !is_at_its_path && folder.is_beneath_its_drive()?;
         let beneath = (inlet(folder), if is_exposed { files(folder) } else { Gaps::new() });
+        // A drive that was plugged in meanwhile has had its own files listed. They would count as hidden for as long as it stays.
+        if is_exposed && !folder.is_beneath_its_drive()? {
+            return Ok(Vec::new());
+        }
         let is_refused = !is_exposed && !folder.is_here() && folder.is_gone();
         Ok([beneath].into_iter().chain(is_refused.then(|| in_stranger(folder)).flatten()).collect())
     });
