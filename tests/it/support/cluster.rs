@@ -323,7 +323,12 @@ impl Cluster {
             if wanted(&status) {
                 return status;
             }
-            assert!(begun.elapsed() < DEADLINE, "not within {DEADLINE:?}: {what}\n{status:#}");
+            // The reasons come first, because logs are often cut after a few lines.
+            let (concerns, warnings) = (&status["concerns"], &status["warnings"]);
+            assert!(
+                begun.elapsed() < DEADLINE,
+                "not within {DEADLINE:?}: {what}: {concerns} {warnings}\n{status:#}"
+            );
             pause(begun, RETRY_PAUSE);
         }
     }
