@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use safelight_common::Timing;
 use serde_json::Value;
@@ -104,6 +104,20 @@ fn waiting_for_a_card_outlasts_the_repair_of_a_drive_that_was_emptied() {
     let (cluster, _) = with_an_emptied_nas();
     let again = words!["ingest", cluster.place("card"), "--shoot", "Smith", "--wait", "safe"];
     assert_eq!(cluster.ask("studio", &again).done()["safe_to_format"], true);
+    cluster.restore_all("studio", "back", &["--without", "studio"]);
+}
+
+#[cfg(unix)]
+#[test]
+fn an_older_clone_of_a_drive_is_noticed_by_the_next_status() {
+    let (cluster, shards) = with_an_emptied_nas();
+    let folder = std::fs::File::open(shards[0].parent().expect("a folder")).expect("opened");
+    folder.set_modified(SystemTime::now() - Duration::from_secs(3600)).expect("dated back");
+    // A status may reuse a check of the drive for a moment.
+    std::thread::sleep(2 * Timing::QUICK.drive_freshness);
+    let status = cluster.status("studio");
+    assert!(status["verdict"] != "safe" || shards.iter().all(|shard| shard.exists()), "{status:#}");
+    cluster.until_safe("studio", "Smith");
     cluster.restore_all("studio", "back", &["--without", "studio"]);
 }
 

@@ -62,7 +62,14 @@ impl FsVolume {
 
     /// When a shard's file last came or went; `None` if one of the volume's folders is gone. Blocks.
     pub fn shards_modified(&self) -> Option<SystemTime> {
-        self.0.folders.shards().metadata().ok()?.modified().ok().filter(|_| self.0.folders.are_there())
+        self.0.folders.shards_modified().filter(|_| self.0.folders.are_there())
+    }
+
+    /// Whether the shards' folder is older than it was at the last call or write. Then the drive may have been swapped for an older
+    /// clone, or rolled back to a snapshot, between two checks. Blocks.
+    pub fn has_gone_back(&self) -> bool {
+        let Some(now) = self.0.folders.shards_modified() else { return false };
+        self.0.state().modified.replace(now).is_some_and(|before| now < before)
     }
 
     /// Whether a folder is gone, or the file of a held shard is gone or too short. Costs one listing, and reads no shard.

@@ -1,5 +1,6 @@
 //! The marker of a volume, `safelight/volume.json`: how a drive is known again, wherever it is mounted.
 
+use std::time::SystemTime;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -266,6 +267,11 @@ impl Folders {
     /// The outboard of a shard being received.
     pub(super) fn partial_outboard(&self, hash: Hash) -> PathBuf {
         self.drafts().join(format!("{hash}.tree"))
+    }
+
+    /// Blocks.
+    pub(super) fn shards_modified(&self) -> Option<SystemTime> {
+        self.shards().metadata().ok()?.modified().ok()
     }
 }
 

@@ -147,7 +147,12 @@ impl FsVolume {
     /// Fsyncs the outboards, and only then marks the shards as durable and held.
     async fn settle(&self, placed: Vec<Result<(Hash, u64)>>) -> Vec<Result<Durable>> {
         let good: Vec<Hash> = placed.iter().flatten().map(|(hash, _)| *hash).collect();
-        let synced = self.0.work(move |inner| Ok(inner.sync_outboards(&good))).await;
+        let sync = move |inner: &Arc<Inner>| {
+            let modified = inner.folders.shards_modified();
+            inner.state().modified = modified;
+            Ok(inner.sync_outboards(&good))
+        };
+        let synced = self.0.work(sync).await;
         let mut settled = Vec::with_capacity(placed.len());
         for one in placed {
             settled.push(match (one, &synced) {

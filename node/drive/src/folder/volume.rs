@@ -5,6 +5,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::time::SystemTime;
 use std::{fs, io};
 
 use parking_lot::{Mutex, MutexGuard};
@@ -91,6 +92,8 @@ pub(super) struct State {
     pub(super) replaced: BTreeSet<Hash>,
     /// Bytes in `bad/`.
     pub(super) bad: u64,
+    /// The modification time of the shards' folder when it was last checked or written to.
+    pub(super) modified: Option<SystemTime>,
 }
 
 impl FsVolume {
@@ -189,6 +192,7 @@ impl FsVolume {
         }
         let (mut state, reconciled) = reconcile(&folders, rows).map_err(|e| DriveError::io(&dir, e))?;
         state.bad = size_of(&folders.bad(), ".shard");
+        state.modified = folders.shards_modified();
         let inner = Inner {
             dir,
             folders,

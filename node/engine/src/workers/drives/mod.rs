@@ -218,11 +218,16 @@ async fn still_ours(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Result<(), 
                 && FsVolume::identify(home, open.id()).is_ok()
                 && !is_same_folder(home, open.dir())
         });
-        back.map_or(Ok(()), |original| {
-            Err(open::copy_of(open.dir(), format!("the drive at {}", original.display())))
-        })
+        match back {
+            Some(original) => Err(open::copy_of(open.dir(), format!("the drive at {}", original.display()))),
+            None => Ok(open.has_gone_back()),
+        }
     });
-    checked.await.unwrap_or_else(|| Err(silent(volume.dir().to_owned())))?;
+    let has_gone_back = checked.await.unwrap_or_else(|| Err(silent(volume.dir().to_owned())))?;
+    // A listing that takes longer is left to the worker, which lists every changed folder.
+    if has_gone_back && matches!(tokio::time::timeout(DRIVE_TIMEOUT, volume.has_lost_files()).await, Ok(Ok(true))) {
+        return Err(Unavailable::LostFiles(volume.dir().to_owned()).into());
+    }
     origin::check(engine, id, volume.dir()).await?;
     match user_elsewhere(engine, id, Claim::Outranked).await {
         Some(user) => Err(open::copy_of(volume.dir(), user)),
