@@ -24,7 +24,7 @@ pub struct Succession {
 }
 
 pub(super) fn of_drive(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Concern> {
-    blocking(needed_on(node, evidence, volume))
+    blocking(needed_on(node, evidence, volume, Erased::Drive))
 }
 
 pub(super) fn of_computer(
@@ -42,7 +42,7 @@ pub(super) fn of_computer(
         causes.push(Cause::LeaverUnconfirmed);
     }
     for volume in node.volumes_that_depend_on(&computer).filter(|volume| !node.is_given_up(volume)) {
-        causes.extend(needed_on(node, evidence, volume));
+        causes.extend(needed_on(node, evidence, volume, Erased::Computer));
     }
     let hosts_guests = if computer == node.id() {
         evidence.computer.guests.iter().any(|guest| guest.is_needed)
@@ -68,8 +68,15 @@ fn blocking(causes: Vec<Cause>) -> Vec<Concern> {
     causes.into_iter().map(|cause| cause.is(Severity::Minor)).collect()
 }
 
+/// What is about to be erased: the drive of a volume, or the computer that it is plugged into.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Erased {
+    Drive,
+    Computer,
+}
+
 /// Lists what is still needed on the drive that holds `volume`.
-fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
+fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId, erased: Erased) -> Vec<Cause> {
     if !node.is_leaving(&volume) {
         return vec![Cause::NotRetired];
     }
@@ -85,11 +92,13 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId) -> Vec<Cause> {
     // As when originals are freed, a silent drive cannot make up for a copy that is about to be destroyed.
     let staying = &evidence.drives.lately;
     let is_on_drive = |location: &Location| shares_drive(node, drives, location, volume);
-    // Originals and guests stay where they are when only the backup folder on the system drive is retired. When the whole computer
-    // leaves, `of_computer` accounts for its originals.
     let is_retired_alone = node.manifest().is_retired(&Leaver::Volume(volume));
+    // The drive of a leaving computer is listed as retired by itself, so its originals count here, too. After a handover they are
+    // the new computer's concern.
+    let loses_originals = is_retired_alone || erased == Erased::Drive && !computer.is_handed_over;
+    // Originals stay where they are when only the backup folder on the system drive is retired.
     let goes_with_drive =
-        |location: &Location| is_retired_alone && !location.is_system_drive && is_on_drive(location);
+        |location: &Location| loses_originals && !location.is_system_drive && is_on_drive(location);
 
     if awaits_its_host(node, volume, is_retired_alone) {
         causes.push(Cause::InventoryUnknown(volume));
