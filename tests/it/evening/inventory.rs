@@ -239,3 +239,55 @@ fn the_retired_drive_of_another_studio_is_needed_again_once_it_holds_originals()
         "{status:#}"
     );
 }
+
+#[test]
+fn a_drive_with_originals_is_not_retired_together_with_its_computer() {
+    let mut cluster = laptop();
+    let drive = cluster.place("Road");
+    let Some(plugged) = Plugged::at(&drive, &cluster.place("image"), "ext4") else { return };
+    protect(&cluster, &drive.join("Jobs"));
+    let backup = drive.join("Safelight");
+    cluster.ask("studio", &words!["volume", "add", format!("{},media=usb", backup.display())]).done();
+    cluster.join_studio("other", &["hdd"]);
+    cluster.start("other");
+    cluster.until_online("other", 3);
+    cluster.ask("other", &words!["retire", "studio"]).done();
+    let status = cluster.until("studio", "its other drives may go", has_retired_drive);
+    let volumes = status["volumes"].as_array().expect("a list");
+    let road = volumes.iter().find(|volume| volume["path"] == backup.display().to_string()).expect("listed");
+    assert!(
+        road["state"] == "leaving" && road["kept_for"].to_string().contains("those originals"),
+        "{road:#}"
+    );
+    // It may have been erased all the same.
+    drop(plugged);
+    cluster.until("studio", "they are missed", |status| {
+        status["shoots"].to_string().contains("its originals is gone")
+    });
+}
+
+#[test]
+fn a_new_drive_of_another_studio_may_be_the_unplugged_photo_drive() {
+    let mut cluster = laptop();
+    let drive = cluster.place("Road");
+    let Some(plugged) = Plugged::at(&drive, &cluster.place("image"), "ext4") else { return };
+    protect(&cluster, &drive.join("Jobs"));
+    drop(plugged);
+    cluster.until("studio", "it is taken for unplugged", |_| {
+        cluster.ask("studio", &words!["watch", "list"]).json()["folders"][0]["last_seen"].is_string()
+    });
+    cluster.join_studio("other", &["hdd"]);
+    cluster.start("other");
+    cluster.until("studio", "a further drive is no cause for alarm", |status| {
+        column(&status["volumes"], "id").len() == 4 && status["verdict"] == "safe"
+    });
+    for media in ["ssd", "usb"] {
+        cluster.ask("studio", &words!["volume", "retire", cluster.volume("studio", media)]).done();
+    }
+    let is_kept = |status: &Value| warns(status, "plug in their drive");
+    cluster.until("studio", "the old drive stands in", is_kept);
+    let _plugged = Plugged::at(&drive, &cluster.place("image"), "ext4");
+    cluster.until("studio", "both may go", |status| {
+        column(&status["volumes"], "state").iter().filter(|state| **state == "retired").count() == 2
+    });
+}

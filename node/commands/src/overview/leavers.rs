@@ -148,8 +148,8 @@ fn explain(node: &Node, local: &Local, gathered: &Gathered, refusal: &Refusal) -
         )),
         Cause::StandsInForOriginals(volume) => Some(notice!(
             "kept-for-originals",
-            "{} is still needed: some originals are missing, or share a drive with their backup, so it has a copy \
-             that your rule needs. Do not erase it. Put those originals back, or add another drive: {}",
+            "{} is still needed: some originals are missing, or may share a drive with their backup, so it has a copy \
+             that your rule needs. Do not erase it. Put those originals back or plug in their drive, or add another drive: {}",
             name(volume),
             Step::AddVolume
         )),

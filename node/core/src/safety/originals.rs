@@ -1,7 +1,10 @@
 //! Whether a shoot's originals are the copy that its rule counts on.
 
-use safelight_proto::record::{Key, Leaver, VolumeInfo};
-use safelight_proto::vocabulary::Rule;
+use std::collections::BTreeSet;
+
+use safelight_proto::id::VolumeId;
+use safelight_proto::record::{Key, VolumeInfo};
+use safelight_proto::vocabulary::{Media, Rule};
 
 use super::evidence::{Folder, FolderState, Originals};
 use crate::node::{Node, TRUST_PERIOD_MS};
@@ -28,6 +31,8 @@ pub enum Fault {
     Unchecked,
     /// The folder would be lost together with shards that the rule needs.
     SharesDrive,
+    /// The same, if another studio has put a volume on the folder's drive since that was unplugged here.
+    MayShareDrive,
 }
 
 /// Judges the originals of any number of shoots beside one set of drives.
@@ -37,6 +42,8 @@ pub struct OriginalsJudge<'a> {
     is_gone: Vec<bool>,
     /// For each folder that shares its drive with a volume: the other volumes.
     apart: Vec<Option<Topology>>,
+    /// The same without the [volumes that it may have got](unseen_volumes) while it was unplugged, if there are any.
+    surely_apart: Vec<Option<Topology>>,
 }
 
 impl<'a> OriginalsJudge<'a> {
@@ -45,8 +52,15 @@ impl<'a> OriginalsJudge<'a> {
             let apart = node.apart_from(drives, &folder.location.device, &folder.location.found_volumes);
             (apart.volumes().len() < drives.volumes().len()).then_some(apart)
         });
+        let surely_apart = folders.iter().map(|Folder { location, state, .. }| {
+            let unseen = unseen_volumes(node, *state);
+            (!unseen.is_empty()).then(|| {
+                let apart = node.apart_from(drives, &location.device, &location.found_volumes);
+                Topology::new(apart.volumes().iter().filter(|view| !unseen.contains(&view.id)).cloned())
+            })
+        });
         let is_gone = folders.iter().map(|folder| is_gone(node, folder)).collect();
-        Self { node, folders, is_gone, apart: apart.collect() }
+        Self { node, folders, is_gone, apart: apart.collect(), surely_apart: surely_apart.collect() }
     }
 
     /// Counts a shoot's originals, or returns the first reason why they are no copy. `rolls` is costly, and seldom called.
@@ -76,10 +90,30 @@ impl<'a> OriginalsJudge<'a> {
         } else if self.folders[part.folder].unchecked_ms > TRUST_PERIOD_MS {
             Some(Fault::Unchecked)
         } else {
-            let apart = self.apart[part.folder].as_ref()?;
-            (!self.node.completes_originals(apart, rule, &rolls())).then_some(Fault::SharesDrive)
+            let falls_short = |apart: &[Option<Topology>]| {
+                apart[part.folder]
+                    .as_ref()
+                    .is_some_and(|apart| !self.node.completes_originals(apart, rule, &rolls()))
+            };
+            if falls_short(&self.apart) {
+                return Some(Fault::SharesDrive);
+            }
+            falls_short(&self.surely_apart).then_some(Fault::MayShareDrive)
         }
     }
+}
+
+/// The volumes that other studios have made on their drives since an unplugged folder was last seen. Its drive may have gone to
+/// one of them, and operating systems do not agree on the ids of drives, so only plugging it in again can tell.
+fn unseen_volumes(node: &Node, state: FolderState) -> BTreeSet<VolumeId> {
+    let FolderState::Unplugged { last_seen_ms } = state else { return BTreeSet::new() };
+    let unseen = node.manifest().each_volume().filter(|(host, info)| {
+        *host != node.id()
+            && node.is_studio(host)
+            && info.since > last_seen_ms
+            && !matches!(info.media, Media::Nas | Media::Cloud)
+    });
+    unseen.map(|(_, info)| info.volume).collect()
 }
 
 /// An unplugged folder is trusted, unless it left together with a drive that was given up or retired: such a drive may have been
@@ -100,6 +134,5 @@ fn left_at(node: &Node, info: &VolumeInfo) -> Option<u64> {
     if node.is_given_up(&volume) {
         return Some(node.manifest().get(&Key::Volume(volume, node.id()))?.hlc.millis());
     }
-    let is_retired = node.manifest().is_retired(&Leaver::Volume(volume));
-    is_retired.then(|| info.absent.saturating_add(UNPLUG_TOLERANCE_MS))
+    node.is_leaving(&volume).then(|| info.absent.saturating_add(UNPLUG_TOLERANCE_MS))
 }

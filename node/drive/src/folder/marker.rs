@@ -1,7 +1,7 @@
 //! The marker of a volume, `safelight/volume.json`: how a drive is known again, wherever it is mounted.
 
-use std::time::SystemTime;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 use std::{fs, io};
 
 use safelight_common::Notice;

@@ -167,6 +167,10 @@ impl Folders {
                 "its originals have not been checked for half a year".into(),
                 notice!("plug in the drive with {}, and leave it in until it has been read", path),
             ),
+            Fault::MayShareDrive => (
+                "its originals are on an unplugged drive, and the new backup drive of another computer may be that same drive".into(),
+                notice!("plug the drive with {} into this computer once, so that Safelight can tell", path),
+            ),
             Fault::SharesDrive if self.evidence[folder].location.device.contains('?') => (
                 "Safelight cannot tell whether its originals and a backup of them are on different drives".into(),
                 notice!(

@@ -225,7 +225,7 @@ async fn still_ours(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Result<(), 
     });
     let has_gone_back = checked.await.unwrap_or_else(|| Err(silent(volume.dir().to_owned())))?;
     // A listing that takes longer is left to the worker, which lists every changed folder.
-    if has_gone_back && matches!(tokio::time::timeout(DRIVE_TIMEOUT, volume.has_lost_files()).await, Ok(Ok(true))) {
+    if has_gone_back && matches!(timeout(DRIVE_TIMEOUT, volume.has_lost_files()).await, Ok(Ok(true))) {
         return Err(Unavailable::LostFiles(volume.dir().to_owned()).into());
     }
     origin::check(engine, id, volume.dir()).await?;
