@@ -161,6 +161,21 @@ fn a_meeting_with_a_stranger_expires_by_the_calendar_so_that_all_newcomers_agree
 }
 
 #[test]
+fn a_silent_drive_of_any_medium_is_sighted_where_it_is_mounted() {
+    for media in [Media::Usb, Media::Nas, Media::Cloud] {
+        let mut world = three_sites();
+        let Body::Volume(info) = volume_info(3, media) else { unreachable!("a volume") };
+        world.tell(2, Event::Say(vec![Body::from(VolumeInfo { trust_declared: false, ..*info })]));
+        world.pass(10_000);
+        let is_sighted =
+            |world: &World| world.node(1).current_sightings(&[volume(3)].into()).contains_key(&volume(3));
+        assert!(!is_sighted(&world), "its own computer has it, so this is a copy");
+        world.part_from_all(2);
+        assert!(is_sighted(&world), "{media:?}");
+    }
+}
+
+#[test]
 fn a_share_that_two_computers_use_is_lost_with_the_site_of_either() {
     let mut world = three_sites();
     let Body::Volume(info) = volume_info(3, Media::Nas) else { unreachable!("a volume") };

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::limit;
 use safelight_proto::record::VolumeInfo;
-use safelight_proto::vocabulary::{Media, Site};
+use safelight_proto::vocabulary::Site;
 
 use super::shares::Mounted;
 use crate::node::state::State;
@@ -67,6 +67,7 @@ impl State {
     }
 
     /// The silent drives that this studio should look for: they count at another place, and can be carried here.
+    /// Their declared medium does not matter, because the disk of a NAS can be carried, too.
     pub fn drives_expected_elsewhere(&self) -> BTreeSet<VolumeId> {
         if !self.am_studio() {
             return BTreeSet::new();
@@ -75,7 +76,7 @@ impl State {
         let here = manifest.stands_at(&self.id());
         let expected = manifest.each_volume().filter(|(host, info)| {
             *host != self.id()
-                && !matches!(info.media, Media::Nas | Media::Cloud)
+                && info.bucket.is_none()
                 && !info.trust_declared
                 && !self.answers(&info.volume)
                 && manifest.site_of(info, host) != here
