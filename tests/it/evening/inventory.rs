@@ -1,5 +1,7 @@
 //! A drive is retired only when nothing on it is needed, whichever computer is asked.
 
+use std::path::Path;
+
 use serde_json::Value;
 
 use super::{laptop, protect};
@@ -12,6 +14,12 @@ fn has_retired_drive(status: &Value) -> bool {
     column(&status["volumes"], "state").contains(&"retired".into())
 }
 
+/// Adds a volume that no shard of a shoot fits on. With one, its drive would also be needed as a copy.
+fn add_without_room(cluster: &Cluster, backup: &Path) {
+    let volume = format!("{},media=usb,capacity=100kB", backup.display());
+    cluster.ask("studio", &words!["volume", "add", volume]).done();
+}
+
 #[test]
 fn a_drive_with_originals_is_not_retired_until_their_folder_is_given_up() {
     let cluster = laptop();
@@ -20,7 +28,7 @@ fn a_drive_with_originals_is_not_retired_until_their_folder_is_given_up() {
     let weddings = drive.join("Weddings");
     protect(&cluster, &weddings);
     let backup = drive.join("Safelight");
-    cluster.ask("studio", &words!["volume", "add", format!("{},media=usb", backup.display())]).done();
+    add_without_room(&cluster, &backup);
     let retiring = cluster.ask("studio", &words!["volume", "retire", backup]).done();
     assert!(retiring["volumes"][0]["kept_for"].to_string().contains("Weddings"), "{retiring:#}");
 
@@ -247,7 +255,7 @@ fn a_drive_with_originals_is_not_retired_together_with_its_computer() {
     let Some(plugged) = Plugged::at(&drive, &cluster.place("image"), "ext4") else { return };
     protect(&cluster, &drive.join("Jobs"));
     let backup = drive.join("Safelight");
-    cluster.ask("studio", &words!["volume", "add", format!("{},media=usb", backup.display())]).done();
+    add_without_room(&cluster, &backup);
     cluster.join_studio("other", &["hdd"]);
     cluster.start("other");
     cluster.until_online("other", 3);
@@ -255,11 +263,9 @@ fn a_drive_with_originals_is_not_retired_together_with_its_computer() {
     let status = cluster.until("studio", "its other drives may go", has_retired_drive);
     let volumes = status["volumes"].as_array().expect("a list");
     let road = volumes.iter().find(|volume| volume["path"] == backup.display().to_string()).expect("listed");
-    assert!(
-        road["state"] == "leaving" && road["kept_for"].to_string().contains("those originals"),
-        "{road:#}"
-    );
-    // It may have been erased all the same.
+    assert!(road["state"] == "leaving" && road["kept_for"].to_string().contains("it also holds"), "{road:#}");
+    // It may have been erased all the same, and without the USB drive the originals are needed.
+    cluster.ask("studio", &words!["volume", "eject", cluster.volume("studio", "usb")]).done();
     drop(plugged);
     cluster.until("studio", "they are missed", |status| {
         status["shoots"].to_string().contains("its originals is gone")
