@@ -73,8 +73,31 @@ pub(super) fn is_enough(state: &State, roll: &RollId, promised: &BTreeSet<(Volum
         let before = evaluate_roll(&present.with_shares_apart(), &rule, &all);
         is_no_worse(&before, &evaluate_roll(&topology.with_shares_apart(), &rule, &rest))
     };
-    (after.met() || complete && is_no_worse(&before, &after) && is_no_worse_if_apart())
-        && state.spares_places(body, &rest)
+    let is_the_best_possible = || {
+        complete
+            && is_no_worse(&before, &after)
+            && is_no_worse_if_apart()
+            && !is_met_once_all_answer(state, body, &rule)
+    };
+    (after.met() || is_the_best_possible()) && state.spares_places(body, &rest)
+}
+
+/// Whether `roll` meets `rule` again when its silent holders come back. Surplus that adds nothing while they are away may be
+/// needed together with their shards.
+fn is_met_once_all_answer(state: &State, roll: &Roll, rule: &Rule) -> bool {
+    let manifest = state.manifest();
+    let may_return = |volume: &VolumeId| {
+        manifest.host_of(volume).is_some_and(|host| !manifest.is_lost(&host))
+            && !state.is_given_up(volume)
+            && !state.is_leaving(volume)
+    };
+    let held = manifest.holdings(&roll.roll);
+    let mut holders = held.values().flat_map(|by_volume| by_volume.keys());
+    if !holders.any(|volume| may_return(volume) && !state.volume_counts(volume)) {
+        return false;
+    }
+    let topology = state.topology_of(|_, info| may_return(&info.volume)).with_sites_apart();
+    evaluate_roll(&topology, rule, &state.view_of(roll, &held, may_return)).met()
 }
 
 fn is_no_worse(before: &RollStanding, after: &RollStanding) -> bool {
