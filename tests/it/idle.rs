@@ -115,8 +115,12 @@ fn an_older_clone_of_a_drive_is_noticed_by_the_next_status() {
     folder.set_modified(SystemTime::now() - Duration::from_secs(3600)).expect("dated back");
     // A status may reuse a check of the drive for a moment.
     std::thread::sleep(2 * Timing::QUICK.drive_freshness);
-    let status = cluster.status("studio");
-    assert!(status["verdict"] != "safe" || shards.iter().all(|shard| shard.exists()), "{status:#}");
+    let status = cluster.status("friend");
+    // The drive is closed until it has been counted again.
+    let is_closed = status["volumes"].to_string().contains("unavailable");
+    let is_repaired = || shards.iter().all(|shard| shard.exists());
+    assert!(is_closed || status["verdict"] != "safe" || is_repaired(), "{status:#}");
+    eventually(|| if is_repaired() { Ok(()) } else { Err("not repaired".into()) });
     cluster.until_safe("studio", "Smith");
     cluster.restore_all("studio", "back", &["--without", "studio"]);
 }
