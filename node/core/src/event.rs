@@ -42,7 +42,7 @@ pub enum Event {
     Connected(NodeId),
     /// A member is no longer within reach.
     Disconnected(NodeId),
-    /// The same, after nothing was heard on its connection for `silent_ms`. It may have been dead for that long.
+    /// A member disconnected after `silent_ms` without any traffic. It may have been dead for that long.
     TimedOut { peer: NodeId, silent_ms: u64 },
     /// A connected member is on this node's local network, as link-local discovery shows, or is no longer.
     /// [`Event::Disconnected`] implies the latter.

@@ -324,7 +324,8 @@ impl Cluster {
                 return status;
             }
             // The reasons come first, because logs are often cut after a few lines.
-            let (concerns, warnings) = (&status["concerns"], &status["warnings"]);
+            let concerns = &status["concerns"];
+            let warnings = &status["warnings"];
             assert!(
                 begun.elapsed() < DEADLINE,
                 "not within {DEADLINE:?}: {what}: {concerns} {warnings}\n{status:#}"

@@ -68,7 +68,7 @@ fn blocking(causes: Vec<Cause>) -> Vec<Concern> {
     causes.into_iter().map(|cause| cause.is(Severity::Minor)).collect()
 }
 
-/// What is about to be erased: the drive of a volume, or the computer that it is plugged into.
+/// The target of the destructive action: a volume's drive, or its host computer.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Erased {
     Drive,

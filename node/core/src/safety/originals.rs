@@ -31,7 +31,7 @@ pub enum Fault {
     Unchecked,
     /// The folder would be lost together with shards that the rule needs.
     SharesDrive,
-    /// The same, if another studio has put a volume on the folder's drive since that was unplugged here.
+    /// The folder is unplugged, and the rule needs a volume that another studio may have put on its drive since.
     MayShareDrive,
 }
 
