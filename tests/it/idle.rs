@@ -111,18 +111,36 @@ fn waiting_for_a_card_outlasts_the_repair_of_a_drive_that_was_emptied() {
 #[test]
 fn an_older_clone_of_a_drive_is_noticed_by_the_next_status() {
     let (cluster, shards) = with_an_emptied_nas();
-    let folder = std::fs::File::open(shards[0].parent().expect("a folder")).expect("opened");
-    folder.set_modified(SystemTime::now() - Duration::from_secs(3600)).expect("dated back");
-    // A status may reuse a check of the drive for a moment.
-    std::thread::sleep(2 * Timing::QUICK.drive_freshness);
+    date_back(shards[0].parent().expect("a folder"));
     let status = cluster.status("friend");
-    // The drive is closed until it has been counted again.
-    let is_closed = status["volumes"].to_string().contains("unavailable");
     let is_repaired = || shards.iter().all(|shard| shard.exists());
-    assert!(is_closed || status["verdict"] != "safe" || is_repaired(), "{status:#}");
+    assert!(status["verdict"] != "safe" || is_repaired(), "{status:#}");
     eventually(|| if is_repaired() { Ok(()) } else { Err("not repaired".into()) });
     cluster.until_safe("studio", "Smith");
     cluster.restore_all("studio", "back", &["--without", "studio"]);
+}
+
+#[cfg(unix)]
+#[test]
+fn a_drive_that_is_unplugged_right_after_it_was_found_empty_is_not_trusted() {
+    let mut cluster = at_rest();
+    cluster.stop("studio");
+    let nas = cluster.volume("friend", "nas");
+    let shards = disk::shards(&nas);
+    shards.iter().for_each(|shard| fs::remove_file(shard).expect("removed"));
+    date_back(shards[0].parent().expect("a folder"));
+    cluster.status("friend");
+    fs::rename(nas, cluster.place("drawer")).expect("unplugged");
+    let status = cluster.status("friend");
+    assert_ne!(status["verdict"], "safe", "{status:#}");
+}
+
+/// Makes a folder look like that of an older clone, and waits until no status reuses an earlier check of its drive.
+#[cfg(unix)]
+fn date_back(folder: &Path) {
+    let folder = std::fs::File::open(folder).expect("opened");
+    folder.set_modified(SystemTime::now() - Duration::from_secs(3600)).expect("dated back");
+    std::thread::sleep(2 * Timing::QUICK.drive_freshness);
 }
 
 /// Also returns the deleted files.

@@ -1,5 +1,6 @@
 //! Scrub, quarantine and removal.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -10,7 +11,7 @@ use safelight_platform::fs::durable::sync_dir;
 use safelight_platform::fs::file;
 use safelight_proto::id::Hash;
 
-use super::condition::shard_files;
+use super::condition::{Reconciled, shard_files};
 use super::durable::Durable;
 use super::volume::{FsVolume, Inner};
 use crate::bao::tree::read_tree;
@@ -77,13 +78,7 @@ impl FsVolume {
         if !self.0.work(|inner| Ok(inner.folders.are_there())).await? {
             return Ok(true);
         }
-        let list = |inner: &Arc<Inner>| {
-            let mut suspects = inner.state().held.clone();
-            let files = shard_files(&inner.folders).unwrap_or_default();
-            suspects.retain(|hash, len| files.get(hash).is_none_or(|found| found < len));
-            Ok(suspects)
-        };
-        let suspects = self.0.work(list).await?;
+        let suspects = self.0.work(|inner| Ok(inner.unlisted_shards())).await?;
         if suspects.is_empty() {
             return Ok(false);
         }
@@ -95,6 +90,23 @@ impl FsVolume {
             Ok(suspects.into_iter().any(|(hash, len)| !is_whole(hash, len) && inner.held(hash).is_ok()))
         };
         self.0.work(confirm).await
+    }
+
+    /// Finds the held shards whose file is missing or too short. Fails if the drive was unplugged during the search.
+    pub async fn lost_shards(&self) -> Result<Reconciled> {
+        let _one = self.0.placing.lock().await;
+        let search = |inner: &Arc<Inner>| {
+            let mut lost = Reconciled::default();
+            for (hash, len) in inner.unlisted_shards() {
+                match inner.folders.shard(hash).metadata() {
+                    Ok(file) if file.len() < len => lost.damaged.push(hash),
+                    Err(error) if error.kind() == io::ErrorKind::NotFound => lost.missing.push(hash),
+                    _ => {}
+                }
+            }
+            inner.check().map(|()| lost)
+        };
+        self.0.work(search).await
     }
 
     /// Moves a bad shard that was released to `bad/`, durably, unless a good one has taken its place. Its room stays used
@@ -152,6 +164,16 @@ impl FsVolume {
             state.unreadable.remove(&hash);
         }
         unlinked
+    }
+}
+
+impl Inner {
+    /// The held shards, with their lengths, that a listing does not show whole. Blocks.
+    fn unlisted_shards(&self) -> BTreeMap<Hash, u64> {
+        let mut unlisted = self.state().held.clone();
+        let files = shard_files(&self.folders).unwrap_or_default();
+        unlisted.retain(|hash, len| files.get(hash).is_none_or(|found| found < len));
+        unlisted
     }
 }
 

@@ -138,9 +138,8 @@ async fn wait_for(
     loop {
         let judged = judge_files(engine, &mut card.places, &card.sources, Intake::WHOLE).await?;
         failed_check_at = failed_check_at.or_else(|| judged.failed_check.then(Instant::now));
-        let awaits_drive = judged.verdict().is_safe()
-            && !judged.may_format()
-            && failed_check_at.is_some_and(|at| at.elapsed() < DRIVE_REOPEN_TIMEOUT);
+        let awaits_drive =
+            !judged.may_format() && failed_check_at.is_some_and(|at| at.elapsed() < DRIVE_REOPEN_TIMEOUT);
         let asked = Arc::clone(engine);
         let rolls = judged.rolls.clone();
         let verdict = judged.verdict();

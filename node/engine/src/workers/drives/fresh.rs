@@ -27,7 +27,7 @@ const BRIEFLY: Duration = Duration::from_secs(2);
 const FULLY: Duration = DRIVE_TIMEOUT.saturating_add(Duration::from_secs(2));
 const PEER_TIMEOUT: Duration = FULLY.saturating_add(Duration::from_secs(3));
 /// For the listing of a large, slow drive. A peer's request ends sooner, and its next request gets the result.
-const LISTING_TIMEOUT: Duration = Duration::from_secs(300);
+pub(super) const LISTING_TIMEOUT: Duration = Duration::from_secs(300);
 const CLOSING_POLL: Duration = Duration::from_millis(20);
 
 tokio::task_local! {
@@ -180,7 +180,7 @@ async fn own_drives(engine: &Arc<Engine>, need: Need, timeout: Duration) -> bool
     !have_ended.contains(&false)
 }
 
-/// A volume that has lost files is closed, so it counts for no card. Its next check opens it, and corrects the ledger.
+/// A volume that has lost files is closed, so it counts for no card. Its next check opens it again.
 async fn check(engine: Arc<Engine>, id: VolumeId, depth: Depth) {
     // Only a node that is stopping fails.
     let _ = super::check(Arc::clone(&engine), id).await;

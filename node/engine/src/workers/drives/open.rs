@@ -9,7 +9,9 @@ use safelight_core::event::{Event, Shard};
 use safelight_drive::{DriveError, FsVolume, LedgerRow, Reconciled, Unavailable};
 use safelight_proto::id::{Hash, VolumeId};
 use safelight_proto::vocabulary::Role;
+use tokio::time::timeout;
 
+use super::fresh::LISTING_TIMEOUT;
 use super::{erased, origin, tell};
 use crate::context::Engine;
 use crate::transfer;
@@ -76,12 +78,7 @@ async fn open_now(engine: &Arc<Engine>, id: VolumeId, path: PathBuf) {
             let volume = Arc::new(volume);
             engine.volumes.set_open(id, Arc::clone(&volume));
             engine.core.tell(Event::VolumeOpened { volume: id, shards }).await;
-            // What is missing counts no longer. Should it turn up again, it is read and counts anew.
-            for hash in found.missing {
-                engine.core.tell(Event::ShardBad { volume: id, hash }).await;
-            }
-            // All at once, so that no verdict counts the last while the first is being moved.
-            join_all(found.damaged.iter().map(|hash| transfer::withdraw(engine, &volume, *hash))).await;
+            withdraw_lost(engine, &volume, &found).await;
             let hashes: Vec<Hash> =
                 [found.unrecorded, found.partial, found.aside].into_iter().flatten().collect();
             if !hashes.is_empty() {
@@ -90,6 +87,15 @@ async fn open_now(engine: &Arc<Engine>, id: VolumeId, path: PathBuf) {
         }
         Err(error) => miss(engine, id, &error).await,
     }
+}
+
+/// Stops counting the missing and damaged shards. One that turns up again is read, and counts anew.
+async fn withdraw_lost(engine: &Engine, volume: &FsVolume, found: &Reconciled) {
+    for hash in &found.missing {
+        engine.core.tell(Event::ShardBad { volume: volume.id(), hash: *hash }).await;
+    }
+    // All at once, so that no verdict counts the last while the first is being moved.
+    join_all(found.damaged.iter().map(|hash| transfer::withdraw(engine, volume, *hash))).await;
 }
 
 /// Notes why a volume cannot be used now.
@@ -122,6 +128,12 @@ async fn try_open(
 /// Closes a volume that cannot be used any more. Its files are waited for by nobody: their drive may keep them.
 pub(super) async fn close(engine: &Arc<Engine>, volume: Arc<FsVolume>, why: &DriveError) {
     let id = volume.id();
+    // A closed volume is trusted to hold what its ledger says, and its drive may be unplugged before it is opened again.
+    if matches!(why, DriveError::Unavailable(Unavailable::LostFiles(_)))
+        && let Ok(Ok(lost)) = timeout(LISTING_TIMEOUT, volume.lost_shards()).await
+    {
+        withdraw_lost(engine, &volume, &lost).await;
+    }
     engine.volumes.set_unavailable(id, why.notice());
     engine.core.tell(Event::VolumeGone(id)).await;
     tell::absent(engine, id, travels(why), why.is_denied()).await;
