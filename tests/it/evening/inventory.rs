@@ -274,6 +274,18 @@ fn a_drive_with_originals_is_not_retired_together_with_its_computer() {
 
 #[test]
 fn a_new_drive_of_another_studio_may_be_the_unplugged_photo_drive() {
+    a_new_drive_may_be_the_unplugged_photo_drive(|cluster| {
+        cluster.join_studio("other", &["hdd"]);
+        cluster.start("other");
+    });
+}
+
+#[test]
+fn a_new_drive_of_a_vault_may_be_the_unplugged_photo_drive() {
+    a_new_drive_may_be_the_unplugged_photo_drive(|cluster| cluster.join("other", &["hdd"]));
+}
+
+fn a_new_drive_may_be_the_unplugged_photo_drive(add_computer: fn(&mut Cluster)) {
     let mut cluster = laptop();
     let drive = cluster.place("Road");
     let Some(plugged) = Plugged::at(&drive, &cluster.place("image"), "ext4") else { return };
@@ -282,8 +294,7 @@ fn a_new_drive_of_another_studio_may_be_the_unplugged_photo_drive() {
     cluster.until("studio", "it is taken for unplugged", |_| {
         cluster.ask("studio", &words!["watch", "list"]).json()["folders"][0]["last_seen"].is_string()
     });
-    cluster.join_studio("other", &["hdd"]);
-    cluster.start("other");
+    add_computer(&mut cluster);
     cluster.until("studio", "a further drive is no cause for alarm", |status| {
         column(&status["volumes"], "id").len() == 4 && status["verdict"] == "safe"
     });

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use safelight_proto::id::VolumeId;
 use safelight_proto::record::{Key, VolumeInfo};
-use safelight_proto::vocabulary::{Media, Rule};
+use safelight_proto::vocabulary::Rule;
 
 use super::evidence::{Folder, FolderState, Originals};
 use crate::node::{Node, TRUST_PERIOD_MS};
@@ -31,7 +31,7 @@ pub enum Fault {
     Unchecked,
     /// The folder would be lost together with shards that the rule needs.
     SharesDrive,
-    /// The folder is unplugged, and the rule needs a volume that another studio may have put on its drive since.
+    /// The folder is unplugged, and the rule needs a volume that another computer may have put on its drive since.
     MayShareDrive,
 }
 
@@ -103,16 +103,13 @@ impl<'a> OriginalsJudge<'a> {
     }
 }
 
-/// The volumes that other studios have made on their drives since an unplugged folder was last seen. Its drive may have gone to
+/// The volumes that other computers have made on their drives since an unplugged folder was last seen. Its drive may have gone to
 /// one of them, and operating systems do not agree on the ids of drives, so only plugging it in again can tell.
 fn unseen_volumes(node: &Node, state: FolderState) -> BTreeSet<VolumeId> {
     let FolderState::Unplugged { last_seen_ms } = state else { return BTreeSet::new() };
-    let unseen = node.manifest().each_volume().filter(|(host, info)| {
-        *host != node.id()
-            && node.is_studio(host)
-            && info.since > last_seen_ms
-            && !matches!(info.media, Media::Nas | Media::Cloud)
-    });
+    let volumes = node.manifest().each_volume();
+    let unseen = volumes
+        .filter(|(host, info)| *host != node.id() && info.bucket.is_none() && info.since > last_seen_ms);
     unseen.map(|(_, info)| info.volume).collect()
 }
 
