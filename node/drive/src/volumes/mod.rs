@@ -4,7 +4,7 @@ mod intake;
 pub mod mounts;
 pub mod timeout;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
@@ -17,6 +17,7 @@ use safelight_proto::id::VolumeId;
 use tokio::sync::OwnedMutexGuard;
 
 use self::intake::Intake;
+use self::mounts::MountedVolumes;
 use self::timeout::Line;
 use crate::folder::closing::FilesInUse;
 use crate::folder::volume::FsVolume;
@@ -62,6 +63,7 @@ pub struct Volumes {
     pub changed: Signal,
     /// Serialises searches of the mount points, so that a hung mount blocks only those.
     pub mounts: Line,
+    mounted: Arc<Mutex<MountedVolumes>>,
     /// What people are doing with the drives now, and how often.
     jobs: Mutex<BTreeMap<&'static str, usize>>,
 }
@@ -76,6 +78,7 @@ impl Default for Volumes {
             known: RwLock::default(),
             changed: Signal::default(),
             mounts: Line::default(),
+            mounted: Arc::default(),
             jobs: Mutex::default(),
         }
     }
@@ -170,6 +173,12 @@ impl Volumes {
     ) -> Option<T> {
         let line = self.read().get(volume)?.line.clone();
         line.ask(question).await
+    }
+
+    /// The volumes of any node on the drives in the usual places. `None` if a mount hangs.
+    pub async fn on_mounted_drives(&self) -> Option<BTreeSet<VolumeId>> {
+        let mounted = Arc::clone(&self.mounted);
+        self.mounts.ask(move || mounted.lock().list()).await
     }
 
     /// Resolves a folder that the user typed to the path under which this node knows the volume.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs;
 use std::path::{Component, Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use safelight_platform::device::mount_folders;
 use safelight_platform::fs::file::is_mount;
@@ -18,6 +18,10 @@ const MAX_ENTRIES: usize = 20_000;
 /// The limits for one search of a drive, which may hold years of photos, or be a slow share.
 const MAX_SEARCHED_FOLDERS: usize = 2048;
 const MAX_SEARCH_TIME: Duration = Duration::from_secs(3);
+
+/// How many folders deep [`MountedVolumes`] searches a drive, and how often while the drive stays.
+const DEEP_SEARCH_DEPTH: usize = 4;
+const DEEP_SEARCH_PERIOD: Duration = Duration::from_secs(600);
 
 /// Where the drive that has `path` is mounted.
 pub fn drive_of(path: &Path) -> &Path {
@@ -62,19 +66,58 @@ pub fn find_on(drive: &Path, volume: VolumeId, home: &Path) -> Option<PathBuf> {
         .find(|folder| matches!(Marker::read(folder), Ok(Some(marker)) if marker.volume == volume))
 }
 
-/// Lists the volumes on the drives in the usual places. Reads only markers. Blocks.
-pub fn mounted_volumes() -> BTreeSet<VolumeId> {
-    let mut places = mount_folders();
-    let mut volumes = BTreeSet::new();
-    while let Some((place, depth)) = places.pop() {
-        if is_mount(&place) {
-            volumes.extend(volumes_on(&place, 1).into_keys());
+/// Lists the volumes on the drives in the usual places, again and again. The top of each drive is read every time, and the folders
+/// below it only when the drive is new, its top folder has changed, or the last search is old.
+#[derive(Default)]
+pub struct MountedVolumes {
+    searches: BTreeMap<PathBuf, DeepSearch>,
+}
+
+struct DeepSearch {
+    begun: Instant,
+    top_modified: Option<SystemTime>,
+    found: BTreeMap<VolumeId, PathBuf>,
+}
+
+impl MountedVolumes {
+    /// Reads only markers. Blocks.
+    pub fn list(&mut self) -> BTreeSet<VolumeId> {
+        let mut places = mount_folders();
+        let mut drives = Vec::new();
+        while let Some((place, depth)) = places.pop() {
+            if depth > 0 {
+                places.extend(subfolders(&place).map(|folder| (folder, depth - 1)));
+            }
+            if is_mount(&place) {
+                drives.push(place);
+            }
         }
-        if depth > 0 {
-            places.extend(subfolders(&place).map(|folder| (folder, depth - 1)));
-        }
+        self.list_on(&drives)
     }
-    volumes
+
+    fn list_on(&mut self, drives: &[PathBuf]) -> BTreeSet<VolumeId> {
+        self.searches.retain(|drive, search| {
+            drives.contains(drive)
+                && search.begun.elapsed() < DEEP_SEARCH_PERIOD
+                && search.top_modified == modified(drive)
+        });
+        let mut volumes = BTreeSet::new();
+        for drive in drives {
+            let search = self.searches.entry(drive.clone()).or_insert_with(|| DeepSearch {
+                begun: Instant::now(),
+                top_modified: modified(drive),
+                found: volumes_on(drive, DEEP_SEARCH_DEPTH),
+            });
+            let markers = search.found.values().filter_map(|folder| Marker::read(folder).ok().flatten());
+            volumes.extend(markers.map(|marker| marker.volume));
+            volumes.extend(volumes_on(drive, 1).into_keys());
+        }
+        volumes
+    }
+}
+
+fn modified(folder: &Path) -> Option<SystemTime> {
+    fs::metadata(folder).and_then(|metadata| metadata.modified()).ok()
 }
 
 /// The volumes at the top of `drive`, or up to `depth` folders below it. The search is breadth-first. Blocks.
@@ -134,6 +177,23 @@ mod tests {
         assert_eq!(find(made[1].0, "/srv/photos"), Some(made[1].1.clone()));
         assert_eq!(find(made[0].0, "/media/anna/PHOTOS"), None, "another folder is not searched through");
         assert_eq!(find(VolumeId([7; 16]), "/media/anna/OTHER"), None);
+    }
+
+    #[tokio::test]
+    async fn a_volume_deep_in_a_mounted_drive_is_listed_for_as_long_as_it_is_there() {
+        let drive = tempfile::tempdir().expect("a temporary folder");
+        let drives = [drive.path().to_owned()];
+        let folder = drive.path().join("shares/backups/anna/Safelight");
+        fs::create_dir_all(&folder).expect("a folder");
+        let spec = VolumeSpec { library: LibraryId([1; 32]), media: None, capacity: None, site: None };
+        let volume = FsVolume::create(&folder, spec).await.expect("made");
+        volume.shutdown().await;
+
+        let mut mounted = MountedVolumes::default();
+        assert_eq!(mounted.list_on(&drives), BTreeSet::from([volume.id()]));
+        assert_eq!(mounted.list_on(&drives), BTreeSet::from([volume.id()]));
+        fs::remove_dir_all(&folder).expect("removed");
+        assert_eq!(mounted.list_on(&drives), BTreeSet::new());
     }
 
     #[test]

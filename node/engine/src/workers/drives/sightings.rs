@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use safelight_common::{Failure, Signal, timing};
-use safelight_drive::volumes::mounts::mounted_volumes;
 use tokio::time::timeout;
 
 use crate::context::Engine;
@@ -40,9 +39,7 @@ impl Worker for Sightings {
 pub(super) async fn update(engine: &Arc<Engine>) -> Result<bool, Stopped> {
     let is_looking = engine.core.ask(|node| !node.drives_expected_elsewhere().is_empty()).await?;
     let mut mounted = BTreeSet::new();
-    if is_looking
-        && let Ok(Some(found)) = timeout(SEARCH_TIMEOUT, engine.volumes.mounts.ask(mounted_volumes)).await
-    {
+    if is_looking && let Ok(Some(found)) = timeout(SEARCH_TIMEOUT, engine.volumes.on_mounted_drives()).await {
         mounted = found;
     }
     let changed = engine.core.ask(move |node| {
