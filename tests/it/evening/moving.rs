@@ -1,5 +1,7 @@
 //! A new laptop, while the old one works or after it has died.
 
+use serde_json::Value;
+
 use super::{laptop, protect};
 use crate::buckets::NEW;
 use crate::buckets::server::Server;
@@ -34,6 +36,31 @@ fn a_laptop_that_was_retired_too_early_still_hands_over() {
     });
     cluster.ask("studio", &words!["retire", "studio"]).done();
     cluster.until("new", "it goes on", |status| warns(status, "Eject the backup drive"));
+}
+
+#[test]
+fn a_drive_that_left_with_a_retired_laptop_is_not_trusted_again_at_the_handover() {
+    let mut cluster = laptop();
+    protect(&cluster, &cluster.place("Jobs"));
+    cluster.join_studio("new", &["ssd", "usb"]);
+    cluster.start("new");
+    let usb = cluster.volume("studio", "usb");
+    let state_of_usb = |status: &Value| {
+        let volumes = status["volumes"].as_array().expect("a list");
+        let found = volumes.iter().find(|volume| volume["node_name"] == "studio" && volume["media"] == "usb");
+        found.map(|volume| volume["state"].clone())
+    };
+    cluster.ask("studio", &words!["retire", "studio"]).done();
+    cluster.until("studio", "the drive may go", |status| state_of_usb(status) == Some("retired".into()));
+    cluster.ask("studio", &words!["volume", "eject", usb]).done();
+    fs::rename(&usb, cluster.place("given away")).expect("unplugged");
+    cluster.until("studio", "it asks", |status| {
+        cluster.ask("new", &words!["takeover", "studio"]);
+        warns(status, "new replaces this computer")
+    });
+    cluster.ask("studio", &words!["retire", "studio"]).done();
+    let status = cluster.status("studio");
+    assert!(state_of_usb(&status).is_none_or(|state| state == "retired"), "{status:#}");
 }
 
 #[test]
