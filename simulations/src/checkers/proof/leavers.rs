@@ -18,9 +18,9 @@ impl Examiner<'_> {
         // People erase all drives that are listed as retired, so these must not stand in for each other.
         let living = simulation.drives.values().filter(|drive| !drive.dead).map(|drive| drive.id);
         let mut drives = BTreeSet::from_iter(living.filter(|volume| self.shell.node.is_leaving(volume)));
-        if self.destroyed_with(&drives, rolls).is_some() {
+        if self.destroyed_with(&drives, false, rolls).is_some() {
             drives.retain(|volume| self.shell.may_erase(*volume));
-            if let Some(harm) = self.destroyed_with(&drives, rolls) {
+            if let Some(harm) = self.destroyed_with(&drives, false, rolls) {
                 let names = Vec::from_iter(drives.iter().map(VolumeId::short));
                 found.push((Claim::MayErase, format!("{names:?} may be erased, but then {harm}")));
             }
@@ -49,12 +49,17 @@ impl Examiner<'_> {
         }
         let is_wiped = |at: usize| at == machine || simulation.machines[at].tender == Some(machine);
         let drives = simulation.drives.values().filter(|drive| drive.at.is_some_and(is_wiped));
-        self.destroyed_with(&drives.map(|drive| drive.id).collect(), rolls)
+        self.destroyed_with(&drives.map(|drive| drive.id).collect(), machine == self.machine, rolls)
     }
 
     /// Describes something needed that goes with `erased`. Only a drive's own computer can know of its folders and guests.
-    fn destroyed_with(&self, erased: &BTreeSet<VolumeId>, rolls: &[RollId]) -> Option<String> {
-        if erased.is_empty() {
+    fn destroyed_with(
+        &self,
+        erased: &BTreeSet<VolumeId>,
+        with_system_drive: bool,
+        rolls: &[RollId],
+    ) -> Option<String> {
+        if erased.is_empty() && !with_system_drive {
             return None;
         }
         let household = &self.simulation.household;
@@ -78,6 +83,7 @@ impl Examiner<'_> {
             let originals = self.counted_originals(*roll);
             let originals_after = originals.map(|originals| match originals {
                 Originals::On(drive) if erased.contains(&drive) => Originals::Absent,
+                Originals::OnSystemDrive if with_system_drive => Originals::Absent,
                 kept => kept,
             });
             let harm = self.harm(*roll, &after, originals_after)?;
@@ -102,11 +108,8 @@ impl Examiner<'_> {
         })
     }
 
-    /// A computer that is retired as a whole takes its originals along on purpose. An unplugged folder counts, because the
-    /// assessment names it once it is needed.
+    /// An unplugged folder counts, because the assessment names it once it is needed.
     fn counted_originals(&self, roll: RollId) -> Option<Originals> {
-        let node = self.shell.node;
-        let stays = !node.manifest().is_retired(&Leaver::Node(node.id()));
-        (stays && self.keeps_originals(roll)).then(|| self.truth.originals(roll, true))
+        self.keeps_originals(roll).then(|| self.truth.originals(roll, true))
     }
 }
