@@ -13,6 +13,7 @@ use safelight_proto::record::Leaver;
 
 use crate::app::App;
 use crate::guests::document::GuestsDoc;
+use crate::guests::unlisted;
 use crate::links::recall;
 use crate::overview::leavers::KEPT_FOR_OWN_ORIGINALS;
 use crate::status::{Shoots, snapshot};
@@ -50,10 +51,11 @@ impl Worker for Departure {
             return Ok(Next::OnChange);
         }
         let is_all_withdrawn = recall::still_open(engine).await.is_ok_and(|open| open.is_empty());
-        // In a move, the new computer learns of guests from the handover, and has to see this one retired to fetch its last changes.
-        let keeps_guests = Handover::of(&self.app).is_none()
-            && GuestsDoc::of(&self.app.hosting).await.guests.iter().any(|guest| guest.is_needed);
         let warnings = snapshot(&self.app, Shoots::None).await?.warnings;
+        let has_guests = GuestsDoc::of(&self.app.hosting).await.guests.iter().any(|guest| guest.is_needed)
+            || !unlisted::last_found(&engine.store).is_empty();
+        // In a move, the new computer learns of guests from the handover, and has to see this one retired to fetch its last changes.
+        let keeps_guests = has_guests && Handover::of(&self.app).is_none();
         let keeps_originals = warnings.iter().any(|warning| warning.code() == KEPT_FOR_OWN_ORIGINALS);
         let has_backlog =
             workers::has_backlog(&self.app.library) || !is_all_withdrawn || keeps_guests || keeps_originals;

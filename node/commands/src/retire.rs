@@ -22,6 +22,7 @@ use crate::action::Action;
 use crate::app::App;
 use crate::bucket;
 use crate::departure::say_retired;
+use crate::guests::unlisted;
 use crate::links;
 use crate::status::equipment;
 use crate::takeover::copy;
@@ -79,6 +80,7 @@ async fn hand_over(app: &Arc<App>, reporter: &Reporter) -> Result<bool, Failure>
     with_store(engine, move |store| store.keep_document(handover::KEY, &heir.0)).await?;
     // Its drives take nothing once it is retired.
     app.library.watches.send_gathered().await;
+    unlisted::search(app).await?;
     copy::write(app).await?;
     reporter.notice(format!(
         "{} gets this computer's backup drives, and the keys of its buckets. It tells you the next steps.",

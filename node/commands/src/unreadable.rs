@@ -19,11 +19,13 @@ use safelight_library::{Library, landing, naming};
 
 use crate::accounts;
 use crate::app::App;
+use crate::guests::unlisted;
 use crate::links::recall::{self, Recall};
+use crate::takeover::forgotten;
 use crate::withdrawn::{self, Withdrawn};
 
 /// Notes that are made again, or only shown for a while. The log tells of them.
-const DISPOSABLE: [&str; 11] = [
+const DISPOSABLE: [&str; 13] = [
     "last-recovery",
     "arrivals",
     "deleted-doubles",
@@ -34,6 +36,8 @@ const DISPOSABLE: [&str; 11] = [
     "recovery-notes",
     "recovery-notices",
     "takeover",
+    forgotten::KEY,
+    unlisted::KEY,
     web::WELCOME,
 ];
 

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use crate::notify::{until_told, webhook};
 use crate::support::photos::one;
+use crate::support::process::{Job, command};
 use crate::support::web::WebServer;
 use crate::support::{Cluster, Reply, Tree, assert_same, column, disk, eventually, fs, warns};
 use crate::words;
@@ -137,4 +138,30 @@ fn a_guest_whose_drive_has_died_gets_another() {
     ben.ask("studio", &words!["guests", "remove", "Anna"]).done();
     host(&ben, "studio", "Anna", &anna.invite("studio"), ",capacity=50MB").done();
     anna.until_safe("studio", "Anna wedding");
+}
+
+#[test]
+fn a_computer_is_not_retired_with_the_backup_of_a_guest_that_its_data_folder_has_forgotten() {
+    let (anna, _) = library("Anna");
+    let mut ben = Cluster::new();
+    ben.found("studio", &["ssd"]);
+    ben.join("nas", &["nas"]);
+    host(&ben, "nas", "Anna", &anna.invite("studio"), ",capacity=50MB").done();
+    anna.until_safe("studio", "Anna wedding");
+    ben.stop("nas");
+    fs::remove_dir_all(ben.home("nas").join("guests")).expect("forgotten");
+
+    let mut run =
+        command(Some(&ben.home("nas")), &["run", "--listen", "127.0.0.1:0", "--dashboard", "127.0.0.1:0"]);
+    run.envs(["HOME", "USERPROFILE"].map(|name| (name, ben.place(""))));
+    let _nas = Job::spawn(&ben.place("logs"), run);
+    eventually(|| {
+        let reply = ben.ask("nas", &words!["retire", "nas"]);
+        if reply.code == Some(0) { Ok(()) } else { Err(reply.err) }
+    });
+    let is_retired = |status: &Value| column(&status["nodes"], "state").contains(&"retired".into());
+    let status = ben.until("nas", "it names the folder", |status| warns(status, "backup of another library"));
+    assert!(!is_retired(&status), "{status:#}");
+    fs::remove_dir_all(ben.place("Anna")).expect("deleted");
+    ben.until("nas", "it may go", is_retired);
 }

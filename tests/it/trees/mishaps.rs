@@ -5,7 +5,7 @@ use std::path::Path;
 use super::{studio, take_card};
 use crate::reused::{contents, recorded, work_in};
 use crate::support::disk::copy_all;
-use crate::support::folders::until_files;
+use crate::support::folders::{not_backed_up, until_files};
 use crate::support::moments::{
     fire, fire_destroying, state, studio_and_friend, until_friend_has_all, until_moment,
 };
@@ -243,6 +243,36 @@ fn a_data_folder_from_a_backup_makes_a_branch_and_drops_nothing() {
     cluster.ask("studio", &words!["working", "restore"]).done();
     cluster.ask("studio", &words!["restore", "--folder", work, "--to", cluster.place("back")]).done();
     assert_eq!(contents(&cluster.place("back")), all);
+}
+
+#[test]
+fn a_data_folder_from_a_backup_is_not_safe_until_a_later_folder_is_protected_again() {
+    let (mut cluster, work) = studio_and_friend();
+    take_card(&cluster, &work);
+    cluster.stop("studio");
+    copy_all(&cluster.home("studio"), &cluster.place("image"));
+    cluster.start("studio");
+    let tethered = cluster.place("Tethered");
+    let watch = words!["watch", "add", tethered, "--shoot", "Sessions"];
+    one(&tethered, "1.CR3", 1, 30_000);
+    cluster.ask("studio", &watch).done();
+    until_files(&cluster, "Sessions", 1);
+    fs::remove_file(tethered.join("1.CR3")).expect("cleared");
+    until_friend_has_all(&cluster);
+    cluster.stop("studio");
+    fs::remove_dir_all(cluster.home("studio")).expect("gone");
+    copy_all(&cluster.place("image"), &cluster.home("studio"));
+    cluster.start("studio");
+    cluster.introduce("studio", "friend");
+
+    cluster.until("studio", "it names the folder", |status| not_backed_up(status) == ["Tethered"]);
+    one(&tethered, "2.CR3", 2, 30_000);
+    cluster.ask("studio", &watch).done();
+    until_files(&cluster, "Sessions", 2);
+    cluster.ask("studio", &words!["watch", "remove", tethered]).done();
+    until_friend_has_all(&cluster);
+    cluster
+        .until("studio", "a folder that she has removed is not missed", |status| status["verdict"] == "safe");
 }
 
 #[test]

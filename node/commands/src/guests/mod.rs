@@ -2,6 +2,7 @@
 
 pub mod document;
 pub(crate) mod evidence;
+pub(crate) mod unlisted;
 
 use std::sync::Arc;
 

@@ -15,6 +15,7 @@ use super::shared_drives::shared_drives;
 use crate::app::App;
 use crate::guests::document::GuestsDoc;
 use crate::guests::evidence::guests_as_evidence;
+use crate::guests::unlisted;
 use crate::overview::buckets::LiveBuckets;
 use crate::overview::evidence::Gathered;
 use crate::overview::orphans;
@@ -41,6 +42,7 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
     let mut alarms = Alarm::all(&engine.store);
     alarms.retain(|alarm| !alarm.is_accepted);
     let guests = GuestsDoc::of(&app.hosting).await;
+    let unlisted_guests = unlisted::search(app).await?;
     let buckets = LiveBuckets::of(engine).await;
     let orphaned_buckets = orphans::warnings(engine).await?;
     // Damage to a setting shows when it is read, so this comes after everything that reads one.
@@ -61,6 +63,7 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
         unknown_bucket_bytes: buckets.unknown_bytes(),
         has_orphaned_bucket: !orphaned_buckets.is_empty(),
         guests: guests_as_evidence(engine, &app.hosting, &guests).await?,
+        has_unlisted_guest: !unlisted_guests.is_empty(),
         shared_drives: shared_drives(
             engine,
             &app.hosting,
@@ -76,7 +79,10 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
         folders,
         backlog,
         guest_names: guests.guests.iter().map(|guest| guest.name.clone()).collect(),
-        guest_warnings: guests.warnings().collect(),
+        guest_warnings: guests
+            .warnings()
+            .chain(unlisted_guests.iter().map(|folder| unlisted::warning(folder)))
+            .collect(),
         buckets,
         orphaned_buckets,
         alarms,

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use safelight_common::Failure;
 use safelight_common::clutter::is_clutter;
 use safelight_core::safety::SharedDrive;
-use safelight_drive::volumes::mounts::{drive_of, volumes_on};
+use safelight_drive::volumes::mounts::{BACKUP_SEARCH_DEPTH, drive_of, volumes_on};
 use safelight_engine::Engine;
 use safelight_engine::hosting::Hosting;
 use safelight_library::backlog::BacklogDoc;
@@ -17,9 +17,6 @@ use safelight_proto::vocabulary::Media;
 
 /// Folders that file systems, or Safelight itself, put at the top of a drive.
 const NOT_THE_OWNERS: [&str; 3] = ["lost+found", "$RECYCLE.BIN", "safelight"];
-
-/// Deep enough for a backup folder such as `Backups/Friends/Anna/Safelight`.
-const SEARCH_DEPTH: usize = 4;
 
 /// `protected` are this computer's working and watched folders. `suspects` are stored, but were perhaps misread.
 pub async fn shared_drives(
@@ -60,7 +57,7 @@ pub async fn shared_drives(
 
 /// Blocks.
 fn list(drive: &Path, own_volume: &Path, protected: &[PathBuf], unstored: &[PathBuf]) -> SharedDrive {
-    let volumes = volumes_on(drive, SEARCH_DEPTH);
+    let volumes = volumes_on(drive, BACKUP_SEARCH_DEPTH);
     let is_protected = |path: &Path| protected.iter().any(|top| path.starts_with(top));
     let is_accounted_for = |path: &Path| {
         let name = path.file_name().unwrap_or_default();

@@ -25,7 +25,7 @@ use zeroize::Zeroizing;
 use super::folders::{self, FormerFolder};
 use super::handover::{self, Handover};
 use super::on_drive::{self, OnDrive};
-use super::unsent;
+use super::{forgotten, unsent};
 use crate::accounts::Roster;
 use crate::alerts::ways::Way;
 use crate::app::App;
@@ -189,7 +189,9 @@ impl Worker for SetupBackup {
     const JOB: Job = Job { name: "setup", activity: "backing up the set-up" };
 
     fn signals(&self) -> Vec<&Signal> {
-        vec![self.app.engine.store.settings_changed(), &self.app.notifier.changed]
+        // After the data folder was restored from a backup, the journal brings this computer's later set-ups.
+        let store = &self.app.engine.store;
+        vec![store.settings_changed(), store.journal_changed(), &self.app.notifier.changed]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
@@ -256,6 +258,15 @@ pub(crate) async fn write(app: &Arc<App>) -> Result<(), Failure> {
                 tracing::warn!(%error, "earlier withdrawals are recorded again later");
             }
             return Vec::new();
+        }
+        match forgotten::remember(&store, &before, &now) {
+            Ok(false) => {}
+            // That changes the store, too.
+            Ok(true) => return Vec::new(),
+            Err(error) => {
+                tracing::warn!(%error, "the set-up is compared with the library's again later");
+                return Vec::new();
+            }
         }
         changes(before, now).into_iter().filter(|(key, _)| is_sound(key)).collect()
     };

@@ -11,6 +11,7 @@ use safelight_proto::vocabulary::{Media, Role};
 use serde::{Deserialize, Serialize};
 
 use crate::app::App;
+use crate::guests::unlisted;
 
 /// In the store, the id of the heir. In the set-up, a [`Handover`].
 pub const KEY: &str = "handover";
@@ -29,7 +30,7 @@ impl Handover {
     pub fn of(app: &App) -> Option<Self> {
         let engine = &app.engine;
         Some(Self {
-            has_guests: !app.hosting.guests().is_empty(),
+            has_guests: !app.hosting.guests().is_empty() || !unlisted::last_found(&engine.store).is_empty(),
             heir: engine.store.document::<Option<_>>(KEY)?,
             buckets: engine.buckets().iter().map(|(_, tended)| tended.bucket.client.access()).collect(),
             drives: engine

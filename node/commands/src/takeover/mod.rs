@@ -8,6 +8,7 @@ pub(crate) mod bequests;
 pub(crate) mod copy;
 pub(crate) mod damage;
 pub mod folders;
+pub(crate) mod forgotten;
 pub(crate) mod handover;
 mod on_drive;
 pub(crate) mod others;

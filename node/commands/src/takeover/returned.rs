@@ -1,4 +1,5 @@
-//! A photo drive that is plugged in after the takeover. Its owner works on as before, but nothing watches its folders yet.
+//! A photo drive that is plugged in after the takeover, or a folder that a restored data folder has forgotten. Its owner works on
+//! as before, but nothing watches it yet.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -38,7 +39,9 @@ impl Worker for ReturnedFolders {
             }
             let next = if away.is_empty() {
                 Next::OnChange
-            } else if TakeoverDoc::last(store).is_some() {
+            } else if TakeoverDoc::last(store).is_some()
+                || away.iter().any(|(former, _)| former.was_forgotten)
+            {
                 Next::soon()
             } else {
                 // A photo drive can lie in a drawer for years.
@@ -96,6 +99,14 @@ fn unprotected(store: &Store) -> Result<Vec<(FormerFolder, Option<PathBuf>)>, St
 }
 
 fn advice(store: &Store, former: &FormerFolder, path: &Path) -> Notice {
+    if former.was_forgotten {
+        return notice!(
+            "folder-forgotten",
+            "Safelight's data folder was restored from before you protected this whole folder, so new work in it is not backed up. \
+             Protect it again: `{}`",
+            former.step_at(store, path)
+        );
+    }
     notice!(
         "folder-returned",
         "this whole folder was away when this computer took over, so new work in it is not backed up. Protect it where it is: `{}`",

@@ -44,6 +44,8 @@ pub struct Computer {
     /// See [`Cause::OrphanedBucket`]. The records of such a bucket are void, so only the studio that removed its host knows of it.
     pub has_orphaned_bucket: bool,
     pub guests: Vec<Guest>,
+    /// This computer is leaving, and holds the backup of a library that is not among its guests.
+    pub has_unlisted_guest: bool,
     /// The external drives of this studio's leaving volumes. Another computer may have used them, too.
     pub shared_drives: BTreeMap<VolumeId, SharedDrive>,
     /// The owner has handed this computer over to another, which fetches its folders and says when it may be wiped.
@@ -72,6 +74,7 @@ impl Computer {
             unknown_bucket_bytes: BTreeMap::new(),
             has_orphaned_bucket: false,
             guests: Vec::new(),
+            has_unlisted_guest: false,
             shared_drives: BTreeMap::new(),
             is_handed_over: false,
         }

@@ -45,7 +45,7 @@ pub(super) fn of_computer(
         causes.extend(needed_on(node, evidence, volume, Erased::Computer));
     }
     let hosts_guests = if computer == node.id() {
-        evidence.computer.guests.iter().any(|guest| guest.is_needed)
+        evidence.computer.has_unlisted_guest || evidence.computer.guests.iter().any(|guest| guest.is_needed)
     } else {
         succession.is_some_and(|succession| succession.old_has_guests)
     };

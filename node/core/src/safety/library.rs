@@ -70,6 +70,7 @@ pub fn assess(node: &Node, evidence: &Evidence) -> Assessment {
         folders: _,
         guests: _,
         shared_drives: _,
+        has_unlisted_guest: _,
         is_handed_over: _,
     } = evidence.computer;
     let shoots = assess_shoots(node, evidence);

@@ -19,8 +19,9 @@ const MAX_ENTRIES: usize = 20_000;
 const MAX_SEARCHED_FOLDERS: usize = 2048;
 const MAX_SEARCH_TIME: Duration = Duration::from_secs(3);
 
-/// How many folders deep [`MountedVolumes`] searches a drive, and how often while the drive stays.
-const DEEP_SEARCH_DEPTH: usize = 4;
+/// Deep enough for a backup folder such as `Backups/Friends/Anna/Safelight`.
+pub const BACKUP_SEARCH_DEPTH: usize = 4;
+/// How often [`MountedVolumes`] searches a drive that deep while it stays mounted.
 const DEEP_SEARCH_PERIOD: Duration = Duration::from_secs(600);
 
 /// Where the drive that has `path` is mounted.
@@ -106,7 +107,7 @@ impl MountedVolumes {
             let search = self.searches.entry(drive.clone()).or_insert_with(|| DeepSearch {
                 begun: Instant::now(),
                 top_modified: modified(drive),
-                found: volumes_on(drive, DEEP_SEARCH_DEPTH),
+                found: volumes_on(drive, BACKUP_SEARCH_DEPTH),
             });
             let markers = search.found.values().filter_map(|folder| Marker::read(folder).ok().flatten());
             volumes.extend(markers.map(|marker| marker.volume));
