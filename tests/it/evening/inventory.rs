@@ -194,6 +194,21 @@ fn originals_stay_gone_when_the_blank_drive_that_replaced_theirs_is_unplugged() 
 }
 
 #[test]
+fn a_backup_drive_can_be_replaced_after_a_shoot_was_freed() {
+    let cluster = laptop();
+    let jobs = cluster.place("Jobs");
+    protect(&cluster, &jobs);
+    cluster.ask("studio", &words!["working", "free", "Adams", "--folder", jobs, "--fewer-copies"]).done();
+    let new = format!("{},media=usb", cluster.place("new drive").display());
+    cluster.ask("studio", &words!["volume", "add", new]).done();
+    cluster.ask("studio", &words!["volume", "retire", cluster.volume("studio", "usb")]).done();
+    let status = cluster.until("studio", "the old drive may go, and the cost is named", |status| {
+        has_retired_drive(status) && warns(status, "1 shoot has no originals")
+    });
+    assert_eq!(status["shoots"][0]["verdict"], "safe", "{status:#}");
+}
+
+#[test]
 fn a_drive_is_not_retired_while_it_is_the_third_copy_of_a_shoot_without_originals() {
     let cluster = laptop();
     let third = cluster.volume("studio", "hdd");

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_common::notice::public;
-use safelight_common::units::{moment, plain, rfc3339};
+use safelight_common::units::{counted, moment, plain, rfc3339};
 use safelight_common::{Notice, Step, notice, wall_millis};
 use safelight_core::node::{Condition, Node};
+use safelight_core::place::Topology;
 use safelight_core::safety::{self, Action, Cause, Evidence, Refusal};
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::Leaver;
@@ -53,6 +54,9 @@ impl Leavers {
                 Err(refusal) => Erasure::Refused(explain(node, local, gathered, &refusal)),
             };
             all.warnings.extend(erasure.reasons().iter().filter(|_| node.answers(&volume)).cloned());
+            if matches!(erasure, Erasure::Cleared) && node.answers(&volume) {
+                all.warnings.extend(one_copy_less(node, local, evidence, volume));
+            }
             all.drives.insert(volume, erasure);
         }
         if node.manifest().is_retired(&Leaver::Node(node.id())) {
@@ -99,6 +103,34 @@ fn out_of_touch(node: &Node, computer: NodeId) -> Option<Notice> {
              on it, connect it again before you wipe it",
             public(&plain(&node.name_of(&computer))),
             public(&moment(&rfc3339(last_ms)))
+        )
+    })
+}
+
+/// While a replaced drive is plugged in, shoots without originals have one copy more than they will keep.
+fn one_copy_less(node: &Node, local: &Local, evidence: &Evidence, volume: VolumeId) -> Option<Notice> {
+    if !node.can_read() || !node.manifest().is_retired(&Leaver::Volume(volume)) {
+        return None;
+    }
+    let with = &evidence.drives.judged;
+    let without = Topology::new(with.volumes().iter().filter(|view| view.id != volume).cloned());
+    let affected = evidence.shoots.iter().filter(|shoot| {
+        let has_all_copies = |drives| {
+            node.completes_originals(drives, &shoot.rule.whole(), &node.rolls_with_references(shoot.ids))
+        };
+        shoot.rule.originals
+            && shoot.originals.iter().all(|part| part.files == 0)
+            && has_all_copies(with)
+            && !has_all_copies(&without)
+    });
+    let shoots = affected.count() as u64;
+    (shoots > 0).then(|| {
+        notice!(
+            "one-copy-less",
+            "{} no originals on this computer, and will have one copy less once you erase {}. To keep that copy, add the drive again: {}",
+            public(&counted(shoots, "shoot has", "shoots have")),
+            public(&drive_name(node, local, &volume)),
+            Step::AddVolume
         )
     })
 }

@@ -183,9 +183,10 @@ fn stands_in_for_originals(node: &Node, evidence: &Evidence, staying: &Topology,
     let without = OriginalsJudge::new(node, &evidence.computer.folders, staying);
     // When a computer is replaced, the notice to wipe it names the shoots without any originals.
     let is_retired_alone = node.manifest().is_retired(&Leaver::Volume(volume));
-    let has_all_copies = |shoot: &Shoot, judge: &OriginalsJudge, drives: &Topology| {
+    let has_all_copies = |shoot: &Shoot, judge: &OriginalsJudge, topology: &Topology| {
         let counted = judge.count(&shoot.originals, &shoot.rule, || node.rolls_with_references(shoot.ids));
-        counted.is_ok_and(|files| files > 0 || !is_retired_alone) || shards_suffice(node, drives, shoot)
+        let may_lack_originals = || !is_retired_alone || !had_all_copies_as_shards(node, drives, shoot);
+        counted.is_ok_and(|files| files > 0 || may_lack_originals()) || shards_suffice(node, topology, shoot)
     };
     evidence.shoots.iter().any(|shoot| {
         shoot.rule.originals
@@ -193,6 +194,20 @@ fn stands_in_for_originals(node: &Node, evidence: &Evidence, staying: &Topology,
             && !has_all_copies(shoot, &without, staying)
             && has_all_copies(shoot, &with, drives)
     })
+}
+
+/// Whether the drives that existed when `shoot` was stored hold all its copies. If they do not, it has had one copy less ever since
+/// its originals left. A drive that was added later then replaces the leaving one, and does not make that one a further copy to keep.
+fn had_all_copies_as_shards(node: &Node, drives: &Topology, shoot: &Shoot) -> bool {
+    let manifest = node.manifest();
+    let rolls = node.rolls_with_references(shoot.ids);
+    let stored_ms =
+        rolls.iter().filter_map(|view| manifest.roll_timestamp(&view.roll)).map(|at| at.millis()).max();
+    let existed = |volume: &VolumeId| {
+        manifest.volume(volume).zip(stored_ms).is_none_or(|((_, info), stored_ms)| info.since <= stored_ms)
+    };
+    let earlier = Topology::new(drives.volumes().iter().filter(|view| existed(&view.id)).cloned());
+    shards_suffice(node, &earlier, shoot)
 }
 
 /// Whether the shards on `drives` make up all copies of the rule, without any originals.
