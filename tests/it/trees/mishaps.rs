@@ -10,7 +10,7 @@ use crate::support::moments::{
     fire, fire_destroying, state, studio_and_friend, until_friend_has_all, until_moment,
 };
 use crate::support::photos::{one, write};
-use crate::support::{assert_same, fs, tree, warns};
+use crate::support::{Cluster, assert_same, fs, tree, warns};
 use crate::words;
 
 #[test]
@@ -247,6 +247,21 @@ fn a_data_folder_from_a_backup_makes_a_branch_and_drops_nothing() {
 
 #[test]
 fn a_data_folder_from_a_backup_is_not_safe_until_a_later_folder_is_protected_again() {
+    a_forgotten_folder_is_named(|_| ());
+}
+
+#[test]
+fn a_forgotten_folder_is_named_although_another_was_added_before_any_news_came() {
+    a_forgotten_folder_is_named(|cluster| {
+        let exports = cluster.place("Exports");
+        one(&exports, "1.jpg", 3, 30_000);
+        cluster.ask("studio", &words!["watch", "add", exports, "--shoot", "Exports"]).done();
+        until_files(cluster, "Exports", 1);
+    });
+}
+
+/// Restores the data folder from before a folder was protected, and runs `while_alone` before the friend is back.
+fn a_forgotten_folder_is_named(while_alone: fn(&Cluster)) {
     let (mut cluster, work) = studio_and_friend();
     take_card(&cluster, &work);
     cluster.stop("studio");
@@ -259,10 +274,12 @@ fn a_data_folder_from_a_backup_is_not_safe_until_a_later_folder_is_protected_aga
     until_files(&cluster, "Sessions", 1);
     fs::remove_file(tethered.join("1.CR3")).expect("cleared");
     until_friend_has_all(&cluster);
-    cluster.stop("studio");
+    ["studio", "friend"].into_iter().for_each(|node| cluster.stop(node));
     fs::remove_dir_all(cluster.home("studio")).expect("gone");
     copy_all(&cluster.place("image"), &cluster.home("studio"));
     cluster.start("studio");
+    while_alone(&cluster);
+    cluster.start("friend");
     cluster.introduce("studio", "friend");
 
     cluster.until("studio", "it names the folder", |status| not_backed_up(status) == ["Tethered"]);

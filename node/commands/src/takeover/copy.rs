@@ -259,7 +259,7 @@ pub(crate) async fn write(app: &Arc<App>) -> Result<(), Failure> {
             }
             return Vec::new();
         }
-        match forgotten::remember(&store, &before, &now) {
+        match forgotten::remember(&store, me, &before, &now) {
             Ok(false) => {}
             // That changes the store, too.
             Ok(true) => return Vec::new(),
