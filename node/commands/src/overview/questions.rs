@@ -5,6 +5,7 @@ use safelight_common::{Notice, Step, Verdict, notice};
 use safelight_core::node::{Meeting, Node, Replacement};
 use safelight_engine::resolve::nodes_named;
 use safelight_proto::id::{NodeId, VolumeId};
+use safelight_proto::vocabulary::Role;
 
 /// A computer, as a question names it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -115,14 +116,17 @@ pub(crate) fn warnings(node: &Node, verdict: Verdict) -> Vec<Notice> {
             warnings.push(reminder);
         }
     }
-    if verdict >= Verdict::AtRisk {
-        warnings.extend(sighted_drives(node));
-    }
+    warnings.extend(sighted_drives(node, verdict));
     warnings
 }
 
-fn sighted_drives(node: &Node) -> impl Iterator<Item = Notice> {
-    node.manifest().each_volume().filter_map(|(host, info)| {
+/// It is normal for a drive to go between studios, so that is mentioned only if something is at risk.
+fn sighted_drives(node: &Node, verdict: Verdict) -> impl Iterator<Item = Notice> {
+    let is_vault =
+        |host: &NodeId| node.manifest().members().get(host).is_some_and(|member| member.role == Role::Vault);
+    let volumes = node.manifest().each_volume();
+    let mentioned = volumes.filter(move |(host, _)| verdict >= Verdict::AtRisk || is_vault(host));
+    mentioned.filter_map(|(host, info)| {
         let studio = *node.sighted_on(host, info).first().filter(|_| node.volume_counts(&info.volume))?;
         Some(notice!(
             "drive-seen-elsewhere",

@@ -176,6 +176,23 @@ fn a_silent_drive_of_any_medium_is_sighted_where_it_is_mounted() {
 }
 
 #[test]
+fn a_drive_that_was_sighted_since_its_hosts_last_answer_clears_no_card() {
+    let mut world = three_sites();
+    world.pass(10_000);
+    world.part_from_all(2);
+    world.pass(10_000);
+    let counts = |world: &World| world.node(1).answered_lately().volume(volume(3)).is_some();
+    assert!(counts(&world));
+    let sightings = [(volume(3), world.clocks(1).wall)].into();
+    let info = NodeInfo { name: "studio".into(), sightings, ..NodeInfo::default() };
+    world.tell(1, Event::Say(vec![Body::from(info)]));
+    assert!(!counts(&world));
+    world.meet_all(2);
+    world.pass(10_000);
+    assert!(counts(&world));
+}
+
+#[test]
 fn a_share_that_two_computers_use_is_lost_with_the_site_of_either() {
     let mut world = three_sites();
     let Body::Volume(info) = volume_info(3, Media::Nas) else { unreachable!("a volume") };

@@ -46,13 +46,18 @@ impl State {
     }
 
     /// The volumes by which a card may be formatted: on nodes that answered lately, and drives that were taken elsewhere on
-    /// purpose. What such a drive is said to hold was verified before it left.
+    /// purpose. What such a drive is said to hold was verified before it left. A drive that a studio has seen since its host's last
+    /// answer does not count: that answer says nothing of what was done to it there.
     pub fn answered_lately(&self) -> Topology {
         let grace = self.grace();
         let lately = |host: &NodeId| self.presence().answered_within(RECENT_ANSWER_MS, host, self.now());
         self.topology_of(|host, info| {
             *host == self.id() && self.is_there(host, info)
-                || *host != self.id() && info.absent == 0 && lately(host) && self.counts_within(grace, host)
+                || *host != self.id()
+                    && info.absent == 0
+                    && lately(host)
+                    && self.counts_within(grace, host)
+                    && self.sighted_on(*host, info).is_empty()
                 || self.travels(host, info)
         })
     }
