@@ -29,11 +29,12 @@ use crate::action::Action;
 use crate::app::App;
 use crate::bucket::add::BucketAdd;
 use crate::departure::say_retired;
+use crate::guests::unlisted;
 use crate::overview::moves::{Moves, folders_not_moved};
 use crate::takeover::folders::{FormerFolder, on_its_drive};
 use crate::takeover::handover::{self, Handover, heir, movable};
 use crate::takeover::others::Other;
-use crate::takeover::{SHOWN_MS, Takeover, TakeoverDoc};
+use crate::takeover::{SHOWN_MS, Takeover, TakeoverDoc, copy};
 use crate::volume::add::VolumeAdd;
 use crate::working::all_back::protect_again;
 
@@ -105,6 +106,11 @@ impl Mover {
             say_retired(engine, Leaver::Node(engine.me), false).await?;
         } else if !has_backlog(library) && engine.core.ask(|node| movable(node, node.id()).is_empty()).await?
         {
+            if !engine.core.ask(|node| node.manifest().is_retired(&Leaver::Node(node.id()))).await? {
+                // The handover may have begun a moment ago, and must be stored first. The set-up's own worker reports a failure.
+                unlisted::search(&self.app).await?;
+                let _ = copy::write(&self.app).await;
+            }
             say_retired(engine, Leaver::Node(engine.me), true).await?;
         }
         Ok(())

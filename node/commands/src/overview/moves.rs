@@ -55,7 +55,7 @@ pub fn steps(node: &Node, evidence: &Evidence, moves: &Moves) -> Vec<Notice> {
             .coded(MAY_WIPE),
             Err(refusal) if refusal.has(Cause::HostsGuests) => notice!(
                 "moving",
-                "Your photos have left {}, but it kept backups for others. Wipe it only once it lists none of them: {}",
+                "Your photos have left {}, but it kept backups for others. Wipe it only once it warns of none, and lists none of them: {}",
                 old,
                 Step::Guests.there()
             ),
