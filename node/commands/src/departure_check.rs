@@ -13,11 +13,11 @@ use safelight_proto::record::Leaver;
 
 use crate::app::App;
 use crate::guests::document::GuestsDoc;
-use crate::guests::unlisted;
 use crate::links::recall;
 use crate::overview::leavers::KEPT_FOR_OWN_ORIGINALS;
 use crate::status::{Shoots, snapshot};
 use crate::takeover::handover::Handover;
+use crate::takeover::unlisted;
 
 /// The pause after a check of the drives is so many times as long as the check.
 const PAUSE_FACTOR: u32 = 50;

@@ -22,13 +22,13 @@ use crate::action::Action;
 use crate::app::App;
 use crate::bucket;
 use crate::departure::say_retired;
-use crate::guests::unlisted;
 use crate::links;
 use crate::status::equipment;
 use crate::takeover::copy;
 use crate::takeover::folders::FormerFolder;
 use crate::takeover::handover::{self, Handover, heir, movable};
 use crate::takeover::others::Other;
+use crate::takeover::unlisted;
 use crate::volumes::VolumesDoc;
 
 /// Lets a node leave, once it is emptied.

@@ -19,9 +19,7 @@ use safelight_library::{Library, landing, naming};
 
 use crate::accounts;
 use crate::app::App;
-use crate::guests::unlisted;
 use crate::links::recall::{self, Recall};
-use crate::takeover::forgotten;
 use crate::withdrawn::{self, Withdrawn};
 
 /// Notes that are made again, or only shown for a while. The log tells of them.
@@ -36,8 +34,8 @@ const DISPOSABLE: [&str; 13] = [
     "recovery-notes",
     "recovery-notices",
     "takeover",
-    forgotten::KEY,
-    unlisted::KEY,
+    "folders-in-setup",
+    "unlisted-guests",
     web::WELCOME,
 ];
 

@@ -2,7 +2,6 @@
 
 pub mod document;
 pub(crate) mod evidence;
-pub(crate) mod unlisted;
 
 use std::sync::Arc;
 

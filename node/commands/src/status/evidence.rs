@@ -15,11 +15,11 @@ use super::shared_drives::shared_drives;
 use crate::app::App;
 use crate::guests::document::GuestsDoc;
 use crate::guests::evidence::guests_as_evidence;
-use crate::guests::unlisted;
 use crate::overview::buckets::LiveBuckets;
 use crate::overview::evidence::Gathered;
 use crate::overview::orphans;
 use crate::takeover::handover;
+use crate::takeover::unlisted;
 use crate::unreadable;
 
 /// Call this before looking at the shoots. A file moves from an upload or the backlog into a shoot, and its path from the store into

@@ -25,7 +25,7 @@ use super::on_drive;
 use crate::withdrawn::change_document;
 
 /// The store's key for [`Seen`].
-pub(crate) const KEY: &str = "folders-in-setup";
+const KEY: &str = "folders-in-setup";
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 struct Seen {

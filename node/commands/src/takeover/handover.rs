@@ -10,8 +10,8 @@ use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::vocabulary::{Media, Role};
 use serde::{Deserialize, Serialize};
 
+use super::unlisted;
 use crate::app::App;
-use crate::guests::unlisted;
 
 /// In the store, the id of the heir. In the set-up, a [`Handover`].
 pub const KEY: &str = "handover";

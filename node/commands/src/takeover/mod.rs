@@ -8,11 +8,12 @@ pub(crate) mod bequests;
 pub(crate) mod copy;
 pub(crate) mod damage;
 pub mod folders;
-pub(crate) mod forgotten;
+mod forgotten;
 pub(crate) mod handover;
 mod on_drive;
 pub(crate) mod others;
 pub(crate) mod returned;
+pub(crate) mod unlisted;
 pub(crate) mod unsent;
 pub(crate) mod visiting;
 

@@ -11,11 +11,11 @@ use safelight_library::store::with_store;
 use safelight_proto::record::Leaver;
 use safelight_store::Store;
 
+use super::handover;
 use crate::app::App;
-use crate::takeover::handover;
 
 /// The store's key for the result of the last search.
-pub const KEY: &str = "unlisted-guests";
+const KEY: &str = "unlisted-guests";
 
 /// The folders that the last search found.
 pub fn last_found(store: &Store) -> Vec<PathBuf> {
