@@ -128,6 +128,10 @@ fn capacity_hours_and_the_upload_limit_hold_and_requests_are_counted() {
     cluster.until_safe("studio", "Film");
     assert!(begun.elapsed() > Duration::from_secs(14), "the limit holds");
     cluster.until_safe("studio", "Next");
+    // Requests that begin while the node stops are not counted, so the journal's uploads have to end first.
+    cluster.until("studio", "nothing is under way", |status| {
+        status["verdict"] == "safe" && status["transfers"].as_array().is_some_and(Vec::is_empty)
+    });
     cluster.stop("studio");
     cluster.start("studio");
     eventually(|| {
