@@ -120,7 +120,8 @@ pub(crate) fn warnings(node: &Node, verdict: Verdict) -> Vec<Notice> {
     warnings
 }
 
-/// It is normal for a drive to go between studios, so that is mentioned only if something is at risk.
+/// Warns of drives that were seen on another computer. Drives often move between studios, so a studio's drive is reported only
+/// while something is at risk.
 fn sighted_drives(node: &Node, verdict: Verdict) -> impl Iterator<Item = Notice> {
     let is_vault =
         |host: &NodeId| node.manifest().members().get(host).is_some_and(|member| member.role == Role::Vault);

@@ -261,7 +261,7 @@ pub(crate) async fn write(app: &Arc<App>) -> Result<(), Failure> {
         }
         match forgotten::remember(&store, me, &before, &now) {
             Ok(false) => {}
-            // That changes the store, too.
+            // Recording a forgotten folder changes the store, which triggers another round.
             Ok(true) => return Vec::new(),
             Err(error) => {
                 tracing::warn!(%error, "the set-up is compared with the library's again later");

@@ -35,7 +35,7 @@ pub struct FormerFolder {
     pub now_at: Option<RawPath>,
     /// It was not at its path at the takeover, and that path has not been protected since.
     pub was_away: bool,
-    /// It is this computer's own, and its data folder was restored from before it was protected.
+    /// True if this computer protected the folder, and then had its data folder restored from an earlier backup.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub was_forgotten: bool,
     /// `None` on the system drive, and in the set-ups of earlier versions.

@@ -196,8 +196,8 @@ fn stands_in_for_originals(node: &Node, evidence: &Evidence, staying: &Topology,
     })
 }
 
-/// Whether the drives that existed when `shoot` was stored hold all its copies. If they do not, it has had one copy less ever since
-/// its originals left. A drive that was added later then replaces the leaving one, and does not make that one a further copy to keep.
+/// Whether the drives that existed when `shoot` was stored hold all its copies. If not, the shoot has had one copy less since
+/// its originals were removed. Adding a replacement drive must not turn the leaving drive into a third copy that blocks retirement.
 fn had_all_copies_as_shards(node: &Node, drives: &Topology, shoot: &Shoot) -> bool {
     let manifest = node.manifest();
     let rolls = node.rolls_with_references(shoot.ids);
