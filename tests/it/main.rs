@@ -36,6 +36,7 @@ mod evening;
 #[cfg(target_os = "linux")]
 mod failing;
 mod finding;
+mod forgotten;
 mod founding;
 #[cfg(unix)]
 mod hanging;

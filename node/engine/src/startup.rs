@@ -153,6 +153,7 @@ impl Running {
         let _ = settings::tell_grace(&engine).await;
         tasks.start(drives::Drives::new(&engine));
         tasks.start(drives::sightings::Sightings(Arc::clone(&engine)));
+        tasks.start(drives::forgotten::ForgottenDrives(Arc::clone(&engine)));
         Ok(Self { engine, tasks, ended, gives_way })
     }
 

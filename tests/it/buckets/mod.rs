@@ -4,6 +4,7 @@ mod adding;
 mod cards;
 mod contract;
 mod faults;
+mod forgotten;
 mod line;
 mod merging;
 mod places;

@@ -6,7 +6,6 @@ use safelight_common::notice::public;
 use safelight_common::units::{counted, moment, plain, rfc3339};
 use safelight_common::{Notice, Step, notice, wall_millis};
 use safelight_core::node::{Condition, Node};
-use safelight_core::place::Topology;
 use safelight_core::safety::{self, Action, Cause, Evidence, Refusal};
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::Leaver;
@@ -109,21 +108,7 @@ fn out_of_touch(node: &Node, computer: NodeId) -> Option<Notice> {
 
 /// While a replaced drive is plugged in, shoots without originals have one copy more than they will keep.
 fn one_copy_less(node: &Node, local: &Local, evidence: &Evidence, volume: VolumeId) -> Option<Notice> {
-    if !node.can_read() || !node.manifest().is_retired(&Leaver::Volume(volume)) {
-        return None;
-    }
-    let with = &evidence.drives.judged;
-    let without = Topology::new(with.volumes().iter().filter(|view| view.id != volume).cloned());
-    let affected = evidence.shoots.iter().filter(|shoot| {
-        let has_all_copies = |drives| {
-            node.completes_originals(drives, &shoot.rule.whole(), &node.rolls_with_references(shoot.ids))
-        };
-        shoot.rule.originals
-            && shoot.originals.iter().all(|part| part.files == 0)
-            && has_all_copies(with)
-            && !has_all_copies(&without)
-    });
-    let shoots = affected.count() as u64;
+    let shoots = safety::shoots_losing_a_copy(node, evidence, volume);
     (shoots > 0).then(|| {
         notice!(
             "one-copy-less",

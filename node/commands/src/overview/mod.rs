@@ -8,6 +8,7 @@ mod consent;
 pub mod document;
 pub mod elsewhere;
 pub(crate) mod evidence;
+pub(crate) mod forgotten;
 pub(crate) mod journal;
 pub(crate) mod leavers;
 pub(crate) mod library;

@@ -28,9 +28,9 @@ pub fn silent(node: &Node, local: &Local) -> Vec<SilentDoc> {
         answered_ever: node.has_answered(&id),
     });
     let drives = manifest.volumes().into_iter().filter(|(id, (host, info))| {
-        let missing = match *host == node.id() {
-            true => matches!(local.volumes.get(id), Some((_, State::Unavailable(_)))),
-            false => info.absent > 0,
+        let missing = match local.volumes.get(id).filter(|_| *host == node.id()) {
+            Some((_, state)) => matches!(state, State::Unavailable(_)),
+            None => info.absent > 0,
         };
         missing && node.is_near(host) && !node.is_leaving(id) && info.site.is_none()
     });

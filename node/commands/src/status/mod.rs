@@ -23,7 +23,7 @@ use crate::overview::local::local_state;
 pub use crate::overview::moves::MAY_WIPE;
 use crate::overview::moves::Moves;
 use crate::overview::volumes::VolumeState;
-use crate::overview::{buckets, journal, warnings};
+use crate::overview::{buckets, forgotten, journal, warnings};
 use crate::takeover::returned;
 use crate::{links, recover, thin, trash};
 
@@ -96,6 +96,7 @@ async fn advice(app: &Arc<App>) -> Vec<Notice> {
     let mut all = journal::warnings(library, app.setup_problem.lock().clone());
     all.extend(engine.workers.warnings());
     all.extend(buckets::untended(&app.tending));
+    all.extend(forgotten::warnings(engine, &app.tending).await);
     all.extend(warnings::failed(engine));
     all.extend(warnings::coming(engine));
     all.extend(engine.notice.clone());

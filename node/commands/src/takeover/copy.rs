@@ -20,6 +20,7 @@ use safelight_store::sealed::{AUTHORITY, Sealed};
 use safelight_store::{Store, StoreError};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use tokio::sync::oneshot;
 use zeroize::Zeroizing;
 
 use super::folders::{self, FormerFolder};
@@ -250,27 +251,35 @@ pub(crate) async fn write(app: &Arc<App>) -> Result<(), Failure> {
     let held = unreadable::keys(app);
     let is_sound = move |key: &[u8]| held.iter().all(|held| held.as_bytes() != key);
     let store = Arc::clone(&app.engine.store);
-    let decide = move |before: Tree| {
-        let [recorded, own] = [&before, &now].map(|tree| withdrawn_in(&store, tree));
-        if is_sound(withdrawn::KEY.as_bytes()) && own.has_forgotten(&recorded) {
-            // That changes the store, so the next round writes the set-up with all withdrawals.
-            if let Err(error) = withdrawn::record_again(&store, recorded) {
-                tracing::warn!(%error, "earlier withdrawals are recorded again later");
-            }
-            return Vec::new();
+    let (fail, mut failed) = oneshot::channel();
+    let decide = move |before: Tree| match recall_forgotten(&store, me, &before, &now, &is_sound) {
+        Ok(false) => changes(before, now).into_iter().filter(|(key, _)| is_sound(key)).collect(),
+        // The store has changed, which triggers another round with the complete set-up.
+        Ok(true) => Vec::new(),
+        Err(error) => {
+            let _ = fail.send(error);
+            Vec::new()
         }
-        match forgotten::remember(&store, me, &before, &now) {
-            Ok(false) => {}
-            // Recording a forgotten folder changes the store, which triggers another round.
-            Ok(true) => return Vec::new(),
-            Err(error) => {
-                tracing::warn!(%error, "the set-up is compared with the library's again later");
-                return Vec::new();
-            }
-        }
-        changes(before, now).into_iter().filter(|(key, _)| is_sound(key)).collect()
     };
-    Log::SETUP.record(&app.engine, None, decide).await
+    Log::SETUP.record(&app.engine, None, decide).await?;
+    failed.try_recv().map_or(Ok(()), |error| Err(error.into()))
+}
+
+/// Copies into the store what the library's `recorded` set-up has and a restored data folder has forgotten, before `current`
+/// replaces that set-up. Returns whether there was anything. Blocks.
+fn recall_forgotten(
+    store: &Store,
+    me: NodeId,
+    recorded: &Tree,
+    current: &Tree,
+    is_sound: impl Fn(&[u8]) -> bool,
+) -> Result<bool, StoreError> {
+    let withdrawals = withdrawn_in(store, recorded);
+    if is_sound(withdrawn::KEY.as_bytes()) && withdrawn_in(store, current).has_forgotten(&withdrawals) {
+        withdrawn::record_again(store, withdrawals)?;
+        return Ok(true);
+    }
+    forgotten::remember(store, me, recorded, current)
 }
 
 /// Blocks.

@@ -196,6 +196,22 @@ fn stands_in_for_originals(node: &Node, evidence: &Evidence, staying: &Topology,
     })
 }
 
+/// Counts the shoots without originals that have all their copies only for as long as the retired `volume` is there.
+pub fn shoots_losing_a_copy(node: &Node, evidence: &Evidence, volume: VolumeId) -> u64 {
+    if !node.can_read() || !node.manifest().is_retired(&Leaver::Volume(volume)) {
+        return 0;
+    }
+    let with = &evidence.drives.judged;
+    let without = Topology::new(with.volumes().iter().filter(|view| view.id != volume).cloned());
+    let affected = evidence.shoots.iter().filter(|shoot| {
+        shoot.rule.originals
+            && shoot.originals.iter().all(|part| part.files == 0)
+            && shards_suffice(node, with, shoot)
+            && !shards_suffice(node, &without, shoot)
+    });
+    affected.count() as u64
+}
+
 /// Whether the drives that existed when `shoot` was stored hold all its copies. If not, the shoot has had one copy less since
 /// its originals were removed. Adding a replacement drive must not turn the leaving drive into a third copy that blocks retirement.
 fn had_all_copies_as_shards(node: &Node, drives: &Topology, shoot: &Shoot) -> bool {

@@ -25,7 +25,7 @@ pub use self::evidence::{
     SharedDrive, Shoot, Unstored,
 };
 pub use self::history::find_pages;
-pub use self::inventory::Succession;
+pub use self::inventory::{Succession, shoots_losing_a_copy};
 pub use self::library::{Assessment, assess};
 pub use self::originals::{Fault, OriginalsFault, OriginalsJudge};
 pub use self::reliance::{Reliance, Silent};

@@ -4,7 +4,7 @@ mod intake;
 pub mod mounts;
 pub mod timeout;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
@@ -175,8 +175,8 @@ impl Volumes {
         line.ask(question).await
     }
 
-    /// The volumes of any node on the drives in the usual places. `None` if a mount hangs.
-    pub async fn on_mounted_drives(&self) -> Option<BTreeSet<VolumeId>> {
+    /// The volumes of any node on the drives in the usual places, with their folders. `None` if a mount hangs.
+    pub async fn on_mounted_drives(&self) -> Option<BTreeMap<VolumeId, PathBuf>> {
         let mounted = Arc::clone(&self.mounted);
         self.mounts.ask(move || mounted.lock().list()).await
     }

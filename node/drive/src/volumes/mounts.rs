@@ -1,10 +1,11 @@
 //! Search for a volume in the system's usual mount points.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
+use safelight_common::clutter::{bin, is_system_folder};
 use safelight_platform::device::mount_folders;
 use safelight_platform::fs::file::is_mount;
 use safelight_proto::id::VolumeId;
@@ -27,6 +28,12 @@ const DEEP_SEARCH_PERIOD: Duration = Duration::from_secs(600);
 /// Where the drive that has `path` is mounted.
 pub fn drive_of(path: &Path) -> &Path {
     path.ancestors().find(|above| is_mount(above)).unwrap_or(path)
+}
+
+/// Whether `folder` lies in its drive's bin or in a snapshot. A volume there is no backup. Blocks.
+pub fn is_put_aside(folder: &Path) -> bool {
+    let mut names = folder.strip_prefix(drive_of(folder)).unwrap_or(folder).iter();
+    names.any(|name| is_system_folder(name) || bin(name).is_some())
 }
 
 /// Whether `path` is on a drive that would be mounted in one of the system's usual places, and is not. Blocks.
@@ -82,7 +89,7 @@ struct DeepSearch {
 
 impl MountedVolumes {
     /// Reads only markers. Blocks.
-    pub fn list(&mut self) -> BTreeSet<VolumeId> {
+    pub fn list(&mut self) -> BTreeMap<VolumeId, PathBuf> {
         let mut places = mount_folders();
         let mut drives = Vec::new();
         while let Some((place, depth)) = places.pop() {
@@ -96,22 +103,25 @@ impl MountedVolumes {
         self.list_on(&drives)
     }
 
-    fn list_on(&mut self, drives: &[PathBuf]) -> BTreeSet<VolumeId> {
+    fn list_on(&mut self, drives: &[PathBuf]) -> BTreeMap<VolumeId, PathBuf> {
         self.searches.retain(|drive, search| {
             drives.contains(drive)
                 && search.begun.elapsed() < DEEP_SEARCH_PERIOD
                 && search.top_modified == modified(drive)
         });
-        let mut volumes = BTreeSet::new();
+        let mut volumes = BTreeMap::new();
         for drive in drives {
             let search = self.searches.entry(drive.clone()).or_insert_with(|| DeepSearch {
                 begun: Instant::now(),
                 top_modified: modified(drive),
                 found: volumes_on(drive, BACKUP_SEARCH_DEPTH),
             });
-            let markers = search.found.values().filter_map(|folder| Marker::read(folder).ok().flatten());
-            volumes.extend(markers.map(|marker| marker.volume));
-            volumes.extend(volumes_on(drive, 1).into_keys());
+            for folder in search.found.values() {
+                volumes.extend(
+                    Marker::read(folder).ok().flatten().map(|marker| (marker.volume, folder.clone())),
+                );
+            }
+            volumes.extend(volumes_on(drive, 1));
         }
         volumes
     }
@@ -191,10 +201,10 @@ mod tests {
         volume.shutdown().await;
 
         let mut mounted = MountedVolumes::default();
-        assert_eq!(mounted.list_on(&drives), BTreeSet::from([volume.id()]));
-        assert_eq!(mounted.list_on(&drives), BTreeSet::from([volume.id()]));
+        assert_eq!(mounted.list_on(&drives), BTreeMap::from([(volume.id(), folder.clone())]));
+        assert_eq!(mounted.list_on(&drives), BTreeMap::from([(volume.id(), folder.clone())]));
         fs::remove_dir_all(&folder).expect("removed");
-        assert_eq!(mounted.list_on(&drives), BTreeSet::new());
+        assert_eq!(mounted.list_on(&drives), BTreeMap::new());
     }
 
     #[test]

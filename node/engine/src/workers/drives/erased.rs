@@ -4,9 +4,9 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use safelight_common::clutter::{bin, is_clutter, is_system_folder};
+use safelight_common::clutter::{is_clutter, is_system_folder};
 use safelight_common::{RawPath, blocking};
-use safelight_drive::volumes::mounts::{drive_of, volumes_on};
+use safelight_drive::volumes::mounts::{BACKUP_SEARCH_DEPTH, drive_of, is_put_aside, volumes_on};
 use safelight_drive::{FsVolume, Unavailable};
 use safelight_platform::device::{Device, file_system_id};
 use safelight_platform::fs::file::is_mount;
@@ -15,9 +15,6 @@ use safelight_proto::id::VolumeId;
 use serde::{Deserialize, Serialize};
 
 use crate::context::Engine;
-
-/// Deep enough for a backup folder that was moved to `Backups/Friends/Anna/Safelight`.
-const SEARCH_DEPTH: usize = 4;
 
 /// Where a volume was last open.
 #[derive(PartialEq, Serialize, Deserialize)]
@@ -53,18 +50,19 @@ impl LastSeen {
         is_mount(mount) && (has_same_id || Device::of(mount).is_ok_and(|device| self.was_on(&device)))
     }
 
-    /// Searches its drive for the volume. One in a bin or a snapshot is no backup. Blocks.
+    /// Searches its drive for the volume. Blocks.
     fn search(&self, id: VolumeId) -> Option<PathBuf> {
         let mount = self.mount.as_path();
         if !self.has_its_drive() {
             return None;
         }
         let last = self.folder.as_path();
-        let found =
-            if lacks(last, id) { volumes_on(mount, SEARCH_DEPTH).remove(&id)? } else { last.to_owned() };
-        let mut names = found.strip_prefix(mount).ok()?.iter();
-        let is_put_aside = names.any(|name| is_system_folder(name) || bin(name).is_some());
-        (!is_put_aside && drive_of(&found) == mount && FsVolume::identify(&found, id).is_ok())
+        let found = if lacks(last, id) {
+            volumes_on(mount, BACKUP_SEARCH_DEPTH).remove(&id)?
+        } else {
+            last.to_owned()
+        };
+        (drive_of(&found) == mount && !is_put_aside(&found) && FsVolume::identify(&found, id).is_ok())
             .then_some(found)
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use futures::future::{BoxFuture, join, join_all};
+use futures::future::{BoxFuture, join, join_all, join3};
 use safelight_common::{timing, wall_millis};
 use safelight_core::event::Event;
 use safelight_core::safety::DriveCheck;
@@ -16,6 +16,7 @@ use safelight_proto::id::{NodeId, RecordId, VolumeId};
 use safelight_proto::message::{Request, Response};
 use safelight_proto::record::Key;
 
+use super::{forgotten, sightings};
 use crate::context::Engine;
 use crate::probes::{Depth, Doubt, Target};
 use crate::transfer::unreadable::check_permissions;
@@ -142,7 +143,8 @@ pub(crate) async fn report(engine: &Arc<Engine>, depth: Depth) -> Result<Vec<Rec
         Depth::Presence => own_drives(engine, Need::Recent, FULLY).await,
         Depth::Files => own_drives(engine, Need::New(depth), LISTING_TIMEOUT).await,
     };
-    let mut volumes = Vec::from_iter(engine.volumes.ids());
+    let mut volumes = engine.volumes.ids();
+    volumes.extend(forgotten::list(engine).await.map_err(|_| Doubt::Late)?);
     if let Some(tended) =
         engine.tended.as_ref().filter(|_| depth == Depth::Files && !engine.core.is_held_up())
     {
@@ -176,7 +178,8 @@ async fn own_drives(engine: &Arc<Engine>, need: Need, timeout: Duration) -> bool
         let check = Box::pin(check(Arc::clone(engine), volume.id(), need.depth()));
         need.run(engine, Target::Drive(volume.id(), need.depth()), timeout, check)
     });
-    let (have_ended, _) = join(join_all(checks), super::sightings::update(engine)).await;
+    let (have_ended, ..) =
+        join3(join_all(checks), sightings::update(engine), forgotten::report_absent(engine)).await;
     !have_ended.contains(&false)
 }
 

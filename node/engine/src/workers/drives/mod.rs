@@ -7,6 +7,7 @@
 
 mod dead;
 mod erased;
+pub mod forgotten;
 mod fresh;
 mod listing;
 mod open;

@@ -40,7 +40,7 @@ pub(super) async fn update(engine: &Arc<Engine>) -> Result<bool, Stopped> {
     let is_looking = engine.core.ask(|node| !node.drives_expected_elsewhere().is_empty()).await?;
     let mut mounted = BTreeSet::new();
     if is_looking && let Ok(Some(found)) = timeout(SEARCH_TIMEOUT, engine.volumes.on_mounted_drives()).await {
-        mounted = found;
+        mounted.extend(found.into_keys());
     }
     let changed = engine.core.ask(move |node| {
         let current = node.current_sightings(&mounted);

@@ -1,0 +1,112 @@
+//! A data folder that is restored from a backup has forgotten the drives that were added since.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+
+use crate::support::disk::copy_all;
+use crate::support::photos::wedding;
+use crate::support::{Cluster, Tree, assert_same, fs, warns};
+use crate::words;
+
+const WARNING: &str = "data folder was restored from before you added";
+
+pub fn back_up_data_folder(cluster: &mut Cluster) {
+    cluster.stop("studio");
+    copy_all(&cluster.home("studio"), &cluster.place("image"));
+    cluster.start("studio");
+}
+
+/// The studio must be stopped.
+pub fn restore_data_folder(cluster: &mut Cluster) {
+    fs::remove_dir_all(cluster.home("studio")).expect("gone");
+    copy_all(&cluster.place("image"), &cluster.home("studio"));
+    cluster.start("studio");
+    cluster.introduce("studio", "friend");
+}
+
+/// A vault cannot read the names of shoots.
+pub fn until_friend_is_safe(cluster: &Cluster) -> Value {
+    cluster.until("friend", "the shoot is safe", |status| status["shoots"][0]["verdict"] == "safe")
+}
+
+fn usb_state(status: &Value) -> &Value {
+    let mut volumes = status["volumes"].as_array().expect("a list").iter();
+    volumes.find(|volume| volume["media"] == "usb").map_or(&Value::Null, |volume| &volume["state"])
+}
+
+/// A wedding that needs a USB drive which the studio has forgotten. Returns its files, and where the unplugged drive lies.
+fn with_forgotten_drive(cluster: &mut Cluster) -> (Tree, PathBuf) {
+    cluster.found("studio", &["hdd"]);
+    cluster.join("friend", &["nas"]);
+    back_up_data_folder(cluster);
+    cluster.introduce("studio", "friend");
+    let usb = cluster.place("usb");
+    fs::create_dir(&usb).expect("a folder");
+    add(cluster, &usb);
+    let files = wedding(&cluster.place("card"), 1);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    cluster.until_safe("studio", "Smith");
+    until_friend_is_safe(cluster);
+    cluster.stop("studio");
+    let drawer = cluster.place("drawer");
+    fs::rename(&usb, &drawer).expect("unplugged");
+    restore_data_folder(cluster);
+    cluster.until("studio", "the drive is named", |status| warns(status, WARNING));
+    (files, drawer)
+}
+
+fn add(cluster: &Cluster, folder: &Path) {
+    cluster.ask("studio", &words!["volume", "add", format!("{},media=usb", folder.display())]).done();
+}
+
+fn until_drive_is_back(cluster: &Cluster, files: &Tree) {
+    for node in ["studio", "friend"] {
+        cluster.until(node, "the drive counts", |status| {
+            status["verdict"] == "safe"
+                && usb_state(status) == "ok"
+                && status["relies_on"].is_null()
+                && !warns(status, WARNING)
+        });
+    }
+    assert_same(files, &cluster.restore_all("studio", "back", &[]).join("Smith"));
+}
+
+#[test]
+fn a_forgotten_drive_is_unplugged_for_every_computer_until_it_is_added_again() {
+    let mut cluster = Cluster::new();
+    let (files, drawer) = with_forgotten_drive(&mut cluster);
+    for node in ["studio", "friend"] {
+        let status = cluster.until(node, "it relies on the drive", |status| {
+            usb_state(status) == "unavailable" && status["relies_on"][0]["kind"] == "volume"
+        });
+        let until = status["relies_on"][0]["until"].as_str().expect("a deadline");
+        assert!(!until.starts_with("9999"), "{until}");
+    }
+    add(&cluster, &drawer);
+    until_drive_is_back(&cluster, &files);
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_forgotten_drive_is_found_when_it_is_plugged_in_but_not_in_a_bin() {
+    use crate::support::drive::system;
+
+    let mut cluster = Cluster::new();
+    let mount = |at: &str| system("mount", &["-t", "tmpfs", "none", at]);
+    if let Err(why) = mount("/mnt") {
+        return crate::skip::skip(&["loop"], format!("no drive can be mounted: {why}"));
+    }
+    let (files, drawer) = with_forgotten_drive(&mut cluster);
+    fs::create_dir("/mnt/USB").expect("a mount point");
+    mount("/mnt/USB").expect("mounted");
+    copy_all(&drawer, Path::new("/mnt/USB/.Trashes/Safelight"));
+    // Changes the top of the drive, so that it is searched again now that the copy is complete.
+    fs::create_dir("/mnt/USB/Backups").expect("a folder");
+    std::thread::sleep(std::time::Duration::from_secs(3));
+    assert_eq!(usb_state(&cluster.status("studio")), "unavailable");
+
+    fs::rename("/mnt/USB/.Trashes/Safelight", "/mnt/USB/Safelight").expect("put back");
+    fs::remove_dir("/mnt/USB/.Trashes").expect("empty");
+    until_drive_is_back(&cluster, &files);
+}
