@@ -16,7 +16,7 @@ use safelight_core::safety::Succession;
 use safelight_drive::FsVolume;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::checkout::folder::Folder;
-use safelight_library::journal::lineage;
+use safelight_library::journal::{LastMoments, last_moments, lineage};
 use safelight_library::remedy::drive_label;
 use safelight_library::store::with_store;
 use safelight_library::workers::has_backlog;
@@ -38,8 +38,8 @@ use crate::takeover::{SHOWN_MS, Takeover, TakeoverDoc, copy};
 use crate::volume::add::VolumeAdd;
 use crate::working::all_back::protect_again;
 
-/// Under which the store has the id of the retired studio whose last changes were taken over.
-const CAUGHT_UP: &str = "moved-from";
+/// The prefix of the store's key for the [`LastMoments`] that were taken over from a retired studio.
+const CAUGHT_UP: &str = "moved-moments";
 
 /// Does this computer's part, and keeps the owner's next steps for `status`.
 pub(crate) struct Mover {
@@ -168,7 +168,9 @@ impl Mover {
                 None => take_drive(&app, &given, *volume, &reporter).await?,
             });
         }
-        let has_last_changes = movable.is_empty() && catch_up(&app, studio, &reporter).await?;
+        let taken = if movable.is_empty() { catch_up(&app, studio, &reporter).await? } else { None };
+        let has_last_changes = taken.is_some();
+        moves.taken_over.extend(taken.map(|moments| (studio, moments)));
         let has_all_folders = take_folders(&app, &reporter).await?;
         if movable.is_empty() {
             let succession =
@@ -237,25 +239,31 @@ async fn take_drive(
     Ok(step.offering(Step::AddVolume))
 }
 
-/// Returns whether the old studio is needed no longer. Then what was saved there since the takeover is missing here.
-async fn catch_up(app: &Arc<App>, studio: NodeId, reporter: &Reporter) -> Result<bool, Failure> {
-    let is_caught_up = app.engine.store.document::<Option<[u8; 32]>>(CAUGHT_UP) == Some(studio.0);
-    let is_retired = app
-        .engine
-        .core
-        .ask(move |node| node.condition(&studio) == Some(Condition::Retired) && node.missing_catalogs() == 0)
-        .await?;
-    if !is_retired && is_caught_up {
-        with_store(&app.engine, |store| store.keep_document(CAUGHT_UP, &None::<[u8; 32]>)).await?;
-    } else if is_retired && !is_caught_up {
+/// Once the old studio is needed no longer, takes over what was saved there since the last takeover, which is then missing here.
+/// Returns the moments that were taken over.
+async fn catch_up(
+    app: &Arc<App>,
+    studio: NodeId,
+    reporter: &Reporter,
+) -> Result<Option<LastMoments>, Failure> {
+    let is_retired =
+        app.engine.core.ask(move |node| node.condition(&studio) == Some(Condition::Retired)).await?;
+    if !is_retired {
+        return Ok(None);
+    }
+    // Read before the takeover, so that a moment which arrives during it causes another.
+    let Some(moments) = last_moments(&app.engine, studio).await? else { return Ok(None) };
+    let key = format!("{CAUGHT_UP} {studio}");
+    if app.engine.store.document::<Option<LastMoments>>(&key).as_ref() != Some(&moments) {
         Box::pin(Takeover { studio: Some(studio.to_string()), ..Takeover::default() }.perform(app, reporter))
             .await?;
-        with_store(&app.engine, move |store| store.keep_document(CAUGHT_UP, &studio.0)).await?;
+        let taken = moments.clone();
+        with_store(&app.engine, move |store| store.keep_document(&key, &taken)).await?;
         for folder in Folder::all(&app.library) {
             folder.shared.catch_up().await;
         }
     }
-    Ok(is_retired)
+    Ok(Some(moments))
 }
 
 /// Protects the folders whose drives are plugged in here now. Returns whether all are here, with all their files.

@@ -1,10 +1,13 @@
 //! A new laptop, while the old one works or after it has died.
 
+use std::path::{Path, PathBuf};
+
 use serde_json::Value;
 
 use super::{laptop, protect};
 use crate::buckets::NEW;
 use crate::buckets::server::Server;
+use crate::reused::recorded;
 use crate::support::folders::{not_backed_up, until_files};
 use crate::support::photos::one;
 use crate::support::{Cluster, assert_same, column, eventually, fs, tree, warns};
@@ -86,12 +89,10 @@ fn work_on_the_old_laptop_is_stored_after_it_has_handed_over() {
     assert_same(&tree(&jobs), &cluster.restore_all("new", "back", &[]));
 }
 
-#[test]
-fn a_folder_of_the_same_name_on_the_new_laptop_does_not_pass_for_the_old_one() {
-    let mut cluster = laptop();
+/// Hands over to a laptop that protects Pictures of its own. Returns the old folder and the new one.
+fn hand_over_pictures(cluster: &mut Cluster) -> [PathBuf; 2] {
     let [old, parked, new] = ["her/Pictures", "parked", "new user/Pictures"].map(|name| cluster.place(name));
-    protect(&cluster, &old);
-    let photos = tree(&old);
+    protect(cluster, &old);
     cluster.join_studio("new", &["ssd"]);
     cluster.start("new");
     eventually(|| {
@@ -112,11 +113,45 @@ fn a_folder_of_the_same_name_on_the_new_laptop_does_not_pass_for_the_old_one() {
     cluster.until("studio", "it asks", |status| warns(status, "new replaces this computer"));
     cluster.ask("studio", &words!["retire", "studio"]).done();
     cluster.ask("studio", &words!["volume", "eject", cluster.volume("studio", "usb")]).done();
-    let status = cluster.until("new", "her files are missing", |status| warns(status, "missing in"));
-    assert!(!warns(&status, "may wipe"), "{status:#}");
-    cluster.ask("new", &words!["working", "restore", "--folder", new]).done();
+    [old, new]
+}
+
+/// Waits until the new laptop misses files, and fetches them. The old one must not be cleared for wiping until then.
+fn fetch_missing(cluster: &Cluster, folder: &Path) {
+    cluster.until("new", "her files are missing", |status| {
+        assert!(!warns(status, "may wipe"), "{status:#}");
+        warns(status, "missing in")
+    });
+    cluster.ask("new", &words!["working", "restore", "--folder", folder]).done();
+}
+
+#[test]
+fn a_folder_of_the_same_name_on_the_new_laptop_does_not_pass_for_the_old_one() {
+    let mut cluster = laptop();
+    let [old, new] = hand_over_pictures(&mut cluster);
+    fetch_missing(&cluster, &new);
     fs::remove_dir_all(new.join("Wallpaper")).expect("removed");
-    assert_same(&photos, &new);
+    assert_same(&tree(&old), &new);
+}
+
+#[test]
+fn work_that_the_old_laptop_stored_out_of_touch_is_fetched_before_it_may_be_wiped() {
+    let mut cluster = laptop();
+    let [old, new] = hand_over_pictures(&mut cluster);
+    fetch_missing(&cluster, &new);
+    let may_wipe = |status: &Value| warns(status, "You may wipe studio");
+    cluster.until("new", "the move is done", may_wipe);
+
+    // The new laptop never sees the old one leave its retirement and enter it again.
+    cluster.stop("new");
+    one(&old, "Late/1.CR3", 10, 100_000);
+    recorded(&cluster, &old);
+    cluster.until("studio", "it is in", |status| not_backed_up(status).is_empty());
+    cluster.start("new");
+    cluster.introduce("new", "studio");
+    fetch_missing(&cluster, &new);
+    cluster.until("new", "the move is done again", may_wipe);
+    assert_same(&tree(&old.join("Late")), &new.join("Late"));
 }
 
 #[cfg(target_os = "linux")]

@@ -1,10 +1,13 @@
 //! The owner's next steps in a move to a new computer. The last one, wiping the old computer, needs a clearance.
 
+use std::collections::BTreeMap;
+
 use safelight_common::notice::public;
 use safelight_common::units::{counted, plain};
 use safelight_common::{Notice, Step, notice};
 use safelight_core::node::Node;
 use safelight_core::safety::{self, Action, Cause, Evidence, Succession};
+use safelight_library::journal::LastMoments;
 use safelight_proto::id::NodeId;
 
 /// The code of the notice that the old computer is needed no longer.
@@ -17,6 +20,8 @@ pub struct Moves {
     pub steps: Vec<Notice>,
     /// The old computers whose drives and buckets have all moved here.
     pub finishing: Vec<(NodeId, Succession)>,
+    /// The state of each old computer that its [`Succession`] is about.
+    pub taken_over: BTreeMap<NodeId, LastMoments>,
     /// The old computers that answered the latest check. One that did not may have new work that it has not reported.
     pub answering: Vec<NodeId>,
 }

@@ -10,6 +10,7 @@ use safelight_engine::phrase_quiz::{self, PhraseDoc};
 use safelight_engine::workers::drives::{is_answering, refresh_fully};
 use safelight_library::catalogs;
 use safelight_library::ingest::suspects;
+use safelight_library::journal::last_moments;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -52,7 +53,7 @@ pub async fn snapshot(app: &Arc<App>, shoots: Shoots) -> Result<StatusDoc, Failu
     let mut advice = advice(app).await;
     advice.extend(certificate_trouble.clone());
     advice.extend(phrase.as_ref().and_then(PhraseDoc::warning));
-    let extras = Extras { advice, phrase, certificate_trouble, moves: moves(app).await };
+    let extras = Extras { advice, phrase, certificate_trouble, moves: moves(app).await? };
     let gathered = gather(app).await?;
     catalogs::measure_deleted(&app.engine).await?;
     let local = local_state(&app.engine);
@@ -80,14 +81,17 @@ pub(crate) async fn equipment(app: &Arc<App>) -> Result<StatusDoc, Failure> {
     snapshot(app, Shoots::None).await
 }
 
-async fn moves(app: &App) -> Moves {
+async fn moves(app: &App) -> Result<Moves, Failure> {
     let mut moves = app.moving.lock().clone();
-    for (old, _) in &moves.finishing {
+    for (old, succession) in &mut moves.finishing {
         if is_answering(&app.engine, *old).await {
             moves.answering.push(*old);
         }
+        // It may have reported new work since the worker's last run.
+        succession.has_last_changes &=
+            last_moments(&app.engine, *old).await?.as_ref() == moves.taken_over.get(old);
     }
-    moves
+    Ok(moves)
 }
 
 /// Collects the warnings that the parts of this computer word themselves.

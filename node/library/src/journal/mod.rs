@@ -82,6 +82,21 @@ pub async fn checked_histories(
     Ok((with_store(engine, move |store| store.histories(wanted, usize::MAX)).await?, is_whole))
 }
 
+/// The id of each history of a studio, with that of its last moment.
+pub type LastMoments = BTreeSet<([u8; 16], u64)>;
+
+/// The state of the folders and the set-up of `studio`. `None` while some lists of files have not arrived.
+pub async fn last_moments(engine: &Arc<Engine>, studio: NodeId) -> Result<Option<LastMoments>, Failure> {
+    if engine.core.ask(|node| node.missing_catalogs()).await? > 0 {
+        return Ok(None);
+    }
+    read_new(engine).await?;
+    let is_wanted = move |history: &History| history.studio == studio && history.subject != Subject::Names;
+    let histories = with_store(engine, move |store| store.histories(is_wanted, 1)).await?;
+    let last = histories.iter().filter_map(|history| Some((history.id.0, history.moments.last()?.id)));
+    Ok(Some(last.collect()))
+}
+
 /// Indexes the pages that have arrived. Returns whether none is missing or [`unreadable`].
 pub async fn read_new(engine: &Arc<Engine>) -> Result<bool, Failure> {
     if !engine.has_reading_key() {
