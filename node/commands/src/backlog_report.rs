@@ -102,7 +102,9 @@ fn counts(library: &Library) -> BacklogCounts {
 
 /// How long new counts wait. Every member writes each record down, so a save that is soon stored must cause none.
 fn delay(said: BacklogCounts, now: BacklogCounts) -> Duration {
-    if now == said || now.files == 0 || now.needs_owner() != said.needs_owner() {
+    // Files are counted twice for a moment when they stop being under way, so the count after that must not wait.
+    let has_settled = said.under_way > 0 && now.under_way == 0;
+    if now == said || now.files == 0 || has_settled || now.needs_owner() != said.needs_owner() {
         Duration::ZERO
     } else if said.files == 0 {
         timing().backlog_lasting

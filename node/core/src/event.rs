@@ -208,6 +208,8 @@ pub enum Write {
     Met(NodeId, u64),
     /// When a member last answered.
     Heard(NodeId, Heard),
+    /// The library has a roll by this node that its store lacked, so the data folder was restored from a backup.
+    Restored,
     /// An invite was given out or used.
     PutInvite {
         /// BLAKE3 of its secret.

@@ -147,6 +147,13 @@ impl Backlog {
             as u64
     }
 
+    /// The highest [mark](Gap::mark) among the gaps whose reason has this `code`.
+    pub(crate) fn highest_mark(&self, code: &str) -> Option<u64> {
+        let state = self.state.lock();
+        let gaps = state.inlets.values().flat_map(Gaps::values);
+        gaps.filter(|gap| gap.reason.code() == code).filter_map(|gap| gap.mark).max()
+    }
+
     /// The inlets that have gaps, sorted.
     pub fn inlets(&self) -> Vec<Inlet> {
         self.state.lock().inlets.keys().cloned().collect()

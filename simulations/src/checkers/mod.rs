@@ -9,15 +9,16 @@ pub mod household;
 mod housekeeping;
 mod moves;
 mod proof;
+mod restores;
 pub mod simulation;
 mod storm;
 mod theft;
 mod told;
 mod verdict;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_core::event::{Effect, Event, Memory, Remake, Shard, Step, Write};
+use safelight_core::event::{Effect, Event, Remake, Shard, Step, Write};
 use safelight_core::node::Node;
 use safelight_core::place::{CodingView, Holding, RollView, Topology, VolumeView, evaluate_roll};
 use safelight_core::settings::Settings;
@@ -57,6 +58,8 @@ pub struct Checkers {
     surplus: BTreeMap<(usize, VolumeId, Hash), u64>,
     /// Staged shards that a machine has given up and not yet unlinked, with the life in which it did.
     staged: BTreeMap<(usize, VolumeId, Hash), u64>,
+    /// The machines whose home was ever replaced by its backup.
+    restored: BTreeSet<usize>,
     /// Looks at verdicts so far.
     pub looks: u64,
     /// What people at the machines were told.
@@ -157,18 +160,6 @@ impl Checkers {
         self.ran.insert(number, self.uptime(number, machine, now));
     }
 
-    /// A machine's home is an old one again: what it has written since is forgotten, and what stands there goes on where it
-    /// was.
-    pub fn rolled_back(&mut self, number: usize, memory: &Memory) {
-        self.dead.retain(|(machine, _), _| *machine != number);
-        self.surplus.retain(|(machine, ..), _| *machine != number);
-        let ran = self.ran.get(&number).copied().unwrap_or(0);
-        let since = |then: &u64| ran.saturating_sub(memory.running.saturating_sub(*then));
-        self.dead.extend(memory.dead.iter().map(|(roll, then)| ((number, *roll), since(then))));
-        let surplus = memory.surplus.iter();
-        self.surplus.extend(surplus.map(|((volume, hash), then)| ((number, *volume, *hash), since(then))));
-    }
-
     /// A node is about to write.
     pub fn written(
         &mut self,
@@ -191,6 +182,7 @@ impl Checkers {
                     self.surplus.entry((number, *volume, *hash)).or_insert(uptime);
                 }
                 Write::Surplus(volume, hash, None) => drop(self.surplus.remove(&(number, *volume, *hash))),
+                Write::Restored => self.check_restored(number, now),
                 _ => {}
             }
         }

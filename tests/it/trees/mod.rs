@@ -15,6 +15,8 @@ mod jobs;
 mod keeping;
 mod mishaps;
 mod outside;
+#[cfg(target_os = "linux")]
+mod restored;
 
 /// A studio whose working folder has "Smith": three photos, each with a RAW, a JPEG and a sidecar.
 fn studio() -> (Cluster, PathBuf) {

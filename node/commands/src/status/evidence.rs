@@ -9,6 +9,7 @@ use safelight_library::folders::alarm::Alarm;
 use safelight_library::moments;
 use safelight_library::originals::evidence::Folders;
 use safelight_library::store::with_store;
+use safelight_library::workers::restored;
 use safelight_store::Store;
 
 use super::shared_drives::shared_drives;
@@ -26,6 +27,8 @@ use crate::unreadable;
 /// the journal; reading in that order finds it on at least one side.
 pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
     let App { engine, library, .. } = &**app;
+    // The worker that does this may not have run since the proof of a restore arrived.
+    restored::mark_folders(library).await?;
     let waiting_uploads = library.landing.waiting(|_| true);
     let are_uploads_stuck = library.landing.trouble().is_some();
     let unread_drives = origin::unread(engine);

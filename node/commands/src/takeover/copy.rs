@@ -10,8 +10,9 @@ use safelight_engine::settings::web;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_folders::history::changes;
 use safelight_folders::tree::Tree;
-use safelight_library::journal::{Log, PREDECESSORS};
+use safelight_library::journal::{Log, PREDECESSORS, read_new};
 use safelight_library::store::with_store;
+use safelight_library::workers::restored;
 use safelight_library::{landing, naming, thinning, watches};
 use safelight_proto::id::NodeId;
 use safelight_proto::journal::Item;
@@ -41,7 +42,7 @@ pub const CERTIFICATE_AUTHORITY: &str = "certificate authority";
 pub const LINK: &str = "link ";
 pub const LINK_FILES: &str = "files of link ";
 /// Documents among the settings that belong to the set-up.
-const DOCUMENTS: [&str; 8] = [
+const DOCUMENTS: [&str; 9] = [
     naming::KEY,
     watches::KEY,
     landing::folders::KEY,
@@ -50,6 +51,7 @@ const DOCUMENTS: [&str; 8] = [
     web::SENDER,
     withdrawn::KEY,
     recall::KEY,
+    restored::LAST_LEFT_EARLY,
 ];
 
 /// Each change costs a page of the journal, so those within this time share one.
@@ -251,16 +253,18 @@ pub(crate) async fn write(app: &Arc<App>) -> Result<(), Failure> {
     let held = unreadable::keys(app);
     let is_sound = move |key: &[u8]| held.iter().all(|held| held.as_bytes() != key);
     let store = Arc::clone(&app.engine.store);
+    let is_journal_whole = read_new(&app.engine).await?;
     let (fail, mut failed) = oneshot::channel();
-    let decide = move |before: Tree| match recall_forgotten(&store, me, &before, &now, &is_sound) {
-        Ok(false) => changes(before, now).into_iter().filter(|(key, _)| is_sound(key)).collect(),
-        // The store has changed, which triggers another round with the complete set-up.
-        Ok(true) => Vec::new(),
-        Err(error) => {
-            let _ = fail.send(error);
-            Vec::new()
-        }
-    };
+    let decide =
+        move |before: Tree| match recall_forgotten(&store, me, &before, &now, is_journal_whole, &is_sound) {
+            Ok(false) => changes(before, now).into_iter().filter(|(key, _)| is_sound(key)).collect(),
+            // The store has changed, which triggers another round with the complete set-up.
+            Ok(true) => Vec::new(),
+            Err(error) => {
+                let _ = fail.send(error);
+                Vec::new()
+            }
+        };
     Log::SETUP.record(&app.engine, None, decide).await?;
     failed.try_recv().map_or(Ok(()), |error| Err(error.into()))
 }
@@ -272,6 +276,7 @@ fn recall_forgotten(
     me: NodeId,
     recorded: &Tree,
     current: &Tree,
+    is_journal_whole: bool,
     is_sound: impl Fn(&[u8]) -> bool,
 ) -> Result<bool, StoreError> {
     let withdrawals = withdrawn_in(store, recorded);
@@ -279,7 +284,7 @@ fn recall_forgotten(
         withdrawn::record_again(store, withdrawals)?;
         return Ok(true);
     }
-    forgotten::remember(store, me, recorded, current)
+    forgotten::remember(store, me, recorded, current, is_journal_whole)
 }
 
 /// Blocks.

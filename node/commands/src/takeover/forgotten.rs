@@ -42,12 +42,18 @@ pub(super) fn remember(
     me: NodeId,
     recorded: &Tree,
     current: &Tree,
+    is_journal_whole: bool,
 ) -> Result<bool, StoreError> {
     let seen: Seen = store.document(KEY);
     let since_ms = seen.since_ms.unwrap_or_else(wall_millis);
     let mut paths = BTreeSet::from_iter(folders_in(store, current)?.into_iter().map(|folder| folder.path));
     let mut has_found = false;
-    for folder in [folders_in(store, recorded)?, known_only_by_history(store, me, since_ms)?].concat() {
+    let mut known = folders_in(store, recorded)?;
+    // A history does not say which drive its folder is on, so a set-up that is still on its way goes first.
+    if is_journal_whole {
+        known.extend(known_only_by_history(store, me, since_ms)?);
+    }
+    for folder in known {
         if paths.insert(folder.path.clone()) && !seen.paths.contains(&folder.path) {
             FormerFolder { was_away: true, was_forgotten: true, ..folder }.keep(store)?;
             has_found = true;
@@ -74,10 +80,31 @@ fn known_only_by_history(store: &Store, me: NodeId, since_ms: u64) -> Result<Vec
     let mut histories = store.histories(is_candidate, 0)?;
     let known = BTreeSet::from_iter(store.folders()?.iter().map(|state| history_path(state.path.as_path())));
     histories.retain(|history| !known.contains(&history.folder));
+    if histories.is_empty() {
+        return Ok(Vec::new());
+    }
+    let described = folders_in_all_branches(store, me)?;
     let folders = histories.into_iter().map(|history| {
         let path = String::from_utf8_lossy(&history.folder).into_owned();
+        if let Some(folder) =
+            described.iter().find(|folder| history_path(Path::new(&folder.path)) == history.folder)
+        {
+            return folder.clone();
+        }
         let shoot = (history.subject == Subject::Watched).then(|| label(Path::new(&path)));
         FormerFolder { path, shoot, shoot_per_folder: history.has_jobs, ..FormerFolder::default() }
     });
     Ok(folders.collect())
+}
+
+/// A restored data folder that changes its set-up starts a new branch. The old branch still says which drive each folder is on.
+fn folders_in_all_branches(store: &Store, me: NodeId) -> Result<Vec<FormerFolder>, StoreError> {
+    let is_own_setup = |history: &History| history.studio == me && history.subject == Subject::Setup;
+    let mut folders = Vec::new();
+    for history in store.histories(is_own_setup, usize::MAX)? {
+        for tip in history.tips_beside(&[]) {
+            folders.extend(folders_in(store, &store.tree(history.id, tip)?)?);
+        }
+    }
+    Ok(folders)
 }

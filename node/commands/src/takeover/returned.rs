@@ -18,6 +18,9 @@ use super::TakeoverDoc;
 use super::folders::{self, FormerFolder};
 use crate::withdrawn::change_document;
 
+/// The inlet of the forgotten folders that have not been found. Unlike the others, their gaps end when they turn up at another path.
+const ABSENT: &str = "forgotten-folders";
+
 /// Counts such folders as not backed up, also once their drive has left again.
 pub(crate) struct ReturnedFolders(pub Arc<Library>);
 
@@ -30,13 +33,20 @@ impl Worker for ReturnedFolders {
 
     async fn work(&mut self) -> Result<Next, Failure> {
         let mut gaps = self.0.backlog.gaps(&inlet());
-        let (gaps, next) = with_store(&self.0.engine, move |store| {
+        let (gaps, absent, next) = with_store(&self.0.engine, move |store| {
             let away = unprotected(store)?;
             let protected = WatchSettings::protected(store);
             gaps.retain(|path, _| !protected.iter().any(|top| Path::new(path).starts_with(top)));
             for (former, path) in away.iter().filter_map(|(former, found)| Some((former, found.as_ref()?))) {
                 gaps.insert(path.display().to_string(), file_gap(advice(store, former, path), None));
             }
+            let absent = away
+                .iter()
+                .filter(|(former, found)| {
+                    former.was_forgotten && found.is_none() && !gaps.contains_key(&former.path)
+                })
+                .map(|(former, _)| (former.path.clone(), file_gap(advice_while_absent(former), None)))
+                .collect();
             let next = if away.is_empty() {
                 Next::OnChange
             } else if TakeoverDoc::last(store).is_some()
@@ -47,10 +57,10 @@ impl Worker for ReturnedFolders {
                 // A photo drive can lie in a drawer for years.
                 Next::Within(timing().max_pause)
             };
-            Ok((gaps, next))
+            Ok((gaps, absent, next))
         })
         .await?;
-        self.0.backlog.report(vec![(inlet(), gaps)]).await;
+        self.0.backlog.report(vec![(inlet(), gaps), (Inlet::Drive(ABSENT.into()), absent)]).await;
         Ok(next)
     }
 }
@@ -111,5 +121,14 @@ fn advice(store: &Store, former: &FormerFolder, path: &Path) -> Notice {
         "folder-returned",
         "this whole folder was away when this computer took over, so new work in it is not backed up. Protect it where it is: `{}`",
         former.step_at(store, path)
+    )
+}
+
+fn advice_while_absent(former: &FormerFolder) -> Notice {
+    notice!(
+        "folder-forgotten",
+        "Safelight's data folder was restored from before you protected this whole folder, so it cannot tell whether the latest work \
+         in it is backed up. Plug in its drive, and protect it again: `{}`",
+        former.step()
     )
 }

@@ -195,7 +195,8 @@ impl Folder {
     /// Safelight only reads, may be a stranger.
     pub fn mount(&self, is_named: bool) -> Result<Mounted, Failure> {
         let _alone = self.lock();
-        let FolderState { place: last, pending_files, .. } = self.state()?;
+        let FolderState { place: last, pending_files, is_outdated, .. } = self.state()?;
+        let pending_files = pending_files.max(is_outdated.into());
         // A folder that a Mac keeps closed would pass for one that is not there.
         if let Some(refusal) = self.path.read_dir().err().filter(is_closed_for_privacy) {
             return Err(Failure::new(why_unreadable(&refusal)));

@@ -10,6 +10,8 @@ mod pack;
 mod publish;
 mod watch;
 
+pub use self::watch::restored;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -45,6 +47,7 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
         tasks.start(catalogs::CatalogRebuilder::new(engine));
         tasks.start(index::Indexer::new(engine));
         tasks.start(journal::JournalReader::new(engine));
+        tasks.start(restored::RestoreCheck(Arc::clone(library)));
         tasks.start(publish::Publisher(Arc::clone(library)));
         tasks.start(schedule::Drills::new(engine));
         tasks.start(crate::originals::check::Checker(Arc::clone(library)));

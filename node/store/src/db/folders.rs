@@ -66,6 +66,9 @@ pub struct FolderState {
     /// Its own drive, or one that replaces that, was last seen without it. Unplugging that drive does not bring it back.
     #[serde(default)]
     pub is_deleted: bool,
+    /// This state was restored from a backup, so `pending_files` and `pending_mounts` are unknown.
+    #[serde(default)]
+    pub is_outdated: bool,
 }
 
 /// Where a folder was last seen.
@@ -255,6 +258,7 @@ impl Store {
             pending_files: 0,
             pending_mounts: Vec::new(),
             is_deleted: false,
+            is_outdated: false,
         };
         self.db.write(|write| {
             write.delete_table(Released::new(&released_table(watched)))?;

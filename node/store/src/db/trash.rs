@@ -26,13 +26,14 @@ const HEARD: TableDefinition<&[u8; 32], (u64, u64, bool)> = TableDefinition::new
 const WEAKENED: TableDefinition<&[u8; 32], u64> = TableDefinition::new("weakened");
 /// By shoot, or by nothing for the library: what was asked for, and how long the node had run when that was over.
 const FORMER_RULES: TableDefinition<&[u8], (&str, u64)> = TableDefinition::new("former rules");
-/// `running u64 BE`; `brake`: [`brake_row`].
+/// `running u64 BE`; `brake`: [`brake_row`]; `restored`: empty, see [`Store::was_restored`].
 const CARE: TableDefinition<&str, &[u8]> = TableDefinition::new("care");
 
 type Shards = TableDefinition<'static, (&'static [u8; 16], &'static [u8; 32]), u64>;
 
 const RUNNING: &str = "running";
 const BRAKE: &str = "brake";
+const RESTORED: &str = "restored";
 
 pub(super) fn create(write: &WriteTransaction) -> Result<()> {
     write.open_table(DEAD)?;
@@ -73,6 +74,7 @@ pub(super) fn keep(to: &WriteTransaction, write: &Write) -> Result<()> {
         Write::Heard(node, heard) => {
             drop(to.open_table(HEARD)?.insert(&node.0, (heard.running, heard.wall, heard.near))?);
         }
+        Write::Restored => drop(to.open_table(CARE)?.insert(RESTORED, [].as_slice())?),
         _ => {}
     }
     Ok(())
@@ -96,6 +98,18 @@ impl Store {
     /// What the node remembers of its trash.
     pub fn memory(&self) -> Result<Memory> {
         self.db.read(memory_of)
+    }
+
+    /// Whether the data folder has turned out to be restored from a backup, and its folders have not been marked since.
+    pub fn was_restored(&self) -> Result<bool> {
+        self.db.read(|read| match optional(read, CARE)? {
+            Some(care) => Ok(care.get(RESTORED)?.is_some()),
+            None => Ok(false),
+        })
+    }
+
+    pub fn clear_restored(&self) -> Result<()> {
+        self.db.write(|write| Ok(write.open_table(CARE)?.remove(RESTORED).map(drop)?))
     }
 }
 

@@ -77,11 +77,23 @@ impl Writer<'_> {
             self.state.local.clock.observe(record.hlc, self.state.now);
             if matches!(record.body, Body::Remove(_)) {
                 removals.push(record);
-            } else if let Merged::Refused(reason) = self.take(record) {
-                return Err(reason.to_owned());
+                continue;
+            }
+            let is_own_roll = self.is_own_live_roll(&record);
+            match self.take(record) {
+                Merged::Refused(reason) => return Err(reason.to_owned()),
+                // A record is durable before it is sent, so no crash makes a node forget its own.
+                Merged::New if is_own_roll => self.step.writes.push(Write::Restored),
+                _ => {}
             }
         }
         Ok(removals)
+    }
+
+    /// Deleted rolls are excluded, because their records are dropped on purpose.
+    fn is_own_live_roll(&self, record: &Record) -> bool {
+        record.author == self.id()
+            && matches!(&record.body, Body::Roll(roll) if self.manifest.deletion(&roll.roll).is_none())
     }
 
     fn mark_affected(&mut self, record: &Record) {

@@ -16,6 +16,7 @@ mod other_drives;
 mod recent;
 mod remarks;
 mod renamed;
+pub mod restored;
 mod round;
 mod storing;
 mod unplugged;

@@ -11,6 +11,7 @@ use super::account::{DELETED, QUEUED, STUCK};
 use super::gathering::ONLY_HERE;
 use super::other_drives;
 use super::remarks::reminder;
+use super::restored::WAS_RESTORED;
 use super::watcher::Watcher;
 use crate::backlog::{Gaps, UNSCANNED, file_gap};
 use crate::checkout::absence::Away;
@@ -57,25 +58,41 @@ impl Watcher {
     }
 
     /// Asks for each drive that was mounted inside the folder and left with pending files. Call it before `settling` forgets them.
-    pub async fn report_inner_drives(&self, drive: &Drive, scan: &Scan) -> Result<(), Failure> {
+    pub async fn report_inner_drives(
+        &self,
+        drive: &Drive,
+        scan: &Scan,
+        is_whole: bool,
+    ) -> Result<(), Failure> {
         let backlog = &self.folder.library.backlog;
+        let state = self.folder.with(Folder::state).await?;
         for point in unmounted(scan) {
             let mut gaps = backlog.gaps(&self.folder.inlet());
             let top = drive.at(point);
             // After a restart only the store and the gaps know.
-            let was_pending = self.folder.with(Folder::state).await?.pending_mounts.contains(point);
+            let was_pending = state.pending_mounts.contains(point);
             let counted = gaps.iter().filter(|(path, gap)| {
                 !gap.is_left_out
                     && gap.reason.code() != ONLY_HERE
                     && std::path::Path::new(path).starts_with(&top)
             });
             let files = self.pending_below(point).max(counted.count()).max(was_pending.into()) as u64;
-            if files > 0 {
-                ask_for_drive(&mut gaps, &top.display().to_string(), LEFT_EARLY, files, self.shoot());
+            if files > 0 || state.is_outdated {
+                let why = if files > 0 { LEFT_EARLY } else { WAS_RESTORED };
+                ask_for_drive(&mut gaps, &top.display().to_string(), why, files.max(1), self.shoot());
                 backlog.report(vec![(self.folder.inlet(), gaps)]).await;
             }
         }
+        if state.is_outdated && is_whole {
+            self.clear_outdated().await;
+        }
         Ok(())
+    }
+
+    async fn clear_outdated(&self) {
+        if let Err(failure) = self.folder.with(|folder| folder.set_outdated(false)).await {
+            tracing::debug!(%failure, "a folder's state counts as outdated until its next scan");
+        }
     }
 
     /// The folder is back, or another drive has its path. Nothing is known of it until the scan ends.
@@ -115,8 +132,8 @@ impl Watcher {
 
     /// The folder cannot be scanned. On a drive that is unplugged, it is as safe as it was last seen.
     pub async fn report_trouble(&self, why: Notice) {
-        let found = self.folder.with(|folder| Ok((folder.away()?, folder.state()?.pending_files))).await;
-        let Ok((Some(Away { seen_ms, is_identified }), pending_files)) = found else {
+        let found = self.folder.with(|folder| Ok((folder.away()?, folder.state()?))).await;
+        let Ok((Some(Away { seen_ms, is_identified }), state)) = found else {
             return self.report_stuck(why).await;
         };
         other_drives::report_displaced(&self.folder).await;
@@ -125,7 +142,8 @@ impl Watcher {
         let (last, mut gaps) = (library.watches.course(&self.subject), library.backlog.gaps(&inlet));
         gaps.retain(|_, gap| ![STUCK, UNSCANNED, UNIDENTIFIED].contains(&gap.reason.code()));
         let queued = gaps.extract_if(.., |_, gap| gap.reason.code() == QUEUED);
-        let files = pending_files.max(last.tally.waiting + queued.map(|(_, gap)| gap.files).sum::<u64>());
+        let files =
+            state.pending_files.max(last.tally.waiting + queued.map(|(_, gap)| gap.files).sum::<u64>());
         gaps.values_mut().for_each(|gap| gap.is_under_way = false);
         let deleted = self.deleted_files().await;
         if deleted.is_ok() {
@@ -137,7 +155,9 @@ impl Watcher {
         // A scan of another drive with its name would clear the gaps of single files.
         let has_gaps = gaps.values().any(|gap| !gap.is_left_out && gap.reason.code() != ONLY_HERE);
         let why = (self.hints.take_writes() || files > 0 || has_gaps).then_some(LEFT_EARLY);
-        if let Some(why) = why.or(was_widened.then_some(WAS_EXCLUDED)) {
+        if let Some(why) =
+            why.or(state.is_outdated.then_some(WAS_RESTORED)).or(was_widened.then_some(WAS_EXCLUDED))
+        {
             ask_for_drive(&mut gaps, &path, why, files.max(1), self.shoot());
         }
         if !is_identified {
@@ -149,6 +169,9 @@ impl Watcher {
         // The gap stands for them now, and the owner can leave it out.
         self.folder.shared.needs_whole_scan.store(false, Ordering::Relaxed);
         self.keep_pending(0).await;
+        if state.is_outdated {
+            self.clear_outdated().await;
+        }
         let course = WatchState {
             unplugged_since_ms: Some(seen_ms),
             missing: last.missing,

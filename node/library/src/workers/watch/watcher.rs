@@ -215,7 +215,7 @@ impl Watcher {
         }
         self.counts.extend(std::mem::take(&mut scan.counts));
         self.within = Some(scan.open.clone());
-        self.report_inner_drives(&drive, &scan).await?;
+        self.report_inner_drives(&drive, &scan, hears_all.is_some()).await?;
         self.report_departures(&drive, &scan).await?;
         self.settling.observe(&scan, self.now_ms(), timing().file_settled.as_millis() as u64);
         let (mut due, scan) = (self.settling.due(&scan), Arc::new(scan));
