@@ -102,8 +102,9 @@ fn folders_in_all_branches(store: &Store, me: NodeId) -> Result<Vec<FormerFolder
     let is_own_setup = |history: &History| history.studio == me && history.subject == Subject::Setup;
     let mut folders = Vec::new();
     for history in store.histories(is_own_setup, usize::MAX)? {
-        for tip in history.tips_beside(&[]) {
-            folders.extend(folders_in(store, &store.tree(history.id, tip)?)?);
+        // An unreadable branch must not keep a forgotten folder from being reported.
+        for setup in history.tips_beside(&[]).into_iter().filter_map(|tip| store.tree(history.id, tip).ok()) {
+            folders.extend(folders_in(store, &setup)?);
         }
     }
     Ok(folders)
