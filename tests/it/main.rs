@@ -91,6 +91,7 @@ mod systems;
 mod thief;
 mod tidy;
 mod trees;
+mod unknown_work;
 mod unreadable;
 mod verdicts;
 mod web;

@@ -254,7 +254,7 @@ fn unconfirmed_leavers(node: &Node) -> impl Iterator<Item = Notice> {
     })
 }
 
-/// A vault cannot tell whether its strays matter, so they are only told when its drive is to go. A studio lists its own.
+/// A vault cannot tell whether its strays matter, so they keep its drive even if the owner has left them out.
 fn kept_for_strays(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
     let kept = node.manifest().each_volume().filter(|(host, info)| {
         let is_vault = node.manifest().members().get(host).is_some_and(|member| member.role == Role::Vault);

@@ -7,7 +7,9 @@ mod error;
 mod files;
 mod journal;
 mod rework;
+mod saves;
 pub mod strays;
+pub(crate) mod vault_strays;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -2,6 +2,7 @@
 //!
 //! The files in a drive's [`Strays`] are in the backlog until the library has them, or the owner leaves them out.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
@@ -23,6 +24,7 @@ use safelight_store::db::backlog::{Gap, Inlet};
 use super::files::{Reads, ShardFile};
 use super::name_of;
 use super::rework::reworked;
+use super::saves::LatestSaves;
 use crate::backlog::{Gaps, file_gap};
 use crate::context::Library;
 use crate::index::catch_up;
@@ -211,12 +213,15 @@ fn lacking(
         let _ = salvage.add(ShardFile { path: path.clone(), len, dir: 0, reads: Arc::clone(&reads) });
     }
     let is_own = |identity: &Identity| identity.counts.is_only_by(writer_of(&engine.me));
-    let is_lacking = |roll: &RollId, entry: &Entry| {
-        // Its card or the working folder answers for such a file. Other own ones were forgotten with a data folder.
-        let has_source = (leftovers.contains(roll) || entry.details.is_edit)
-            && entry.details.identity.as_ref().is_some_and(is_own);
-        !has_source
-            && !engine.store.rolls_listing(entry.bytes, entry.hash).is_ok_and(|rolls| !rolls.is_empty())
+    let saves = LazyCell::new(|| LatestSaves::of(&engine.store));
+    let is_lacking = |roll: &RollId, shoot: &str, entry: &Entry| {
+        // A crash leaves such files: the card's gap or a later save accounts for them. Other own ones were forgotten with a data folder.
+        let is_leftover = || {
+            entry.details.identity.as_ref().is_some_and(is_own)
+                && (leftovers.contains(roll) || entry.details.is_edit && saves.supersede(shoot, entry))
+        };
+        !engine.store.rolls_listing(entry.bytes, entry.hash).is_ok_and(|rolls| !rolls.is_empty())
+            && !is_leftover()
     };
     let rolls: BTreeSet<RollId> = shards.iter().map(|(roll, _)| *roll).collect();
     let examine = |roll| match salvage.catalog(roll) {
@@ -229,7 +234,9 @@ fn lacking(
             }
         }
         Ok(catalog) => {
-            let files = catalog.entries.iter().filter(|entry| is_lacking(&roll, entry)).count() as u64;
+            let files =
+                catalog.entries.iter().filter(|entry| is_lacking(&roll, &catalog.shoot_name, entry)).count()
+                    as u64;
             (files > 0).then(|| (roll, Lacking::Files { shoot: Some(name_of(&catalog)), files }))
         }
         Err(_) => Some((roll, Lacking::Files { shoot: None, files: 1 })),

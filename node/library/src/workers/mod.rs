@@ -24,7 +24,7 @@ use crate::context::Library;
 use crate::drill::schedule;
 use crate::index;
 use crate::ingest::pieces;
-use crate::salvage::strays;
+use crate::salvage::{strays, vault_strays};
 
 const TRIM_INTERVAL: Duration = Duration::from_secs(50);
 
@@ -56,6 +56,7 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
         tasks.start(pack::Packer::new(engine));
         tasks.start(browse::CacheFiller::new(library));
         tasks.start(strays::StraySearch::new(library));
+        tasks.start(vault_strays::VaultStrays(Arc::clone(library)));
         // With `SAFELIGHT_TRUST_DECLARED`, plain folders act as drives, and the real ones are not the library's.
         if !engine.trust_declared {
             tasks.start(outside::OutsideJobs::new(library));

@@ -54,20 +54,12 @@ impl Strays {
     }
 }
 
-/// Whether `volume` may hold work that the library lacks. A vault can only tell that it has strays, and looks for them on drives
-/// that came from another computer and on carriers, which a studio may have filled while it was out of touch.
-pub(super) async fn has_strays(
-    engine: &Engine,
-    volume: &FsVolume,
-    is_carrier: bool,
-) -> Result<bool, Stopped> {
-    let strays: Strays = engine.store.document(&key(volume.id()));
+/// Whether `volume` may hold work that the library lacks. A vault can only tell that it has strays.
+pub(super) async fn has_strays(engine: &Engine, volume: &FsVolume) -> Result<bool, Stopped> {
     if engine.has_reading_key() {
-        return Ok(strays.may_hold_work());
+        return Ok(Strays::on(engine, volume.id()).may_hold_work());
     }
-    let Some(intake) = engine.volumes.intake(&volume.id()).filter(|_| is_carrier || strays.is_unread) else {
-        return Ok(false);
-    };
+    let Some(intake) = engine.volumes.intake(&volume.id()) else { return Ok(false) };
     let before = intake.unknown_rolls.lock().clone();
     let mut rolls = match before.clone() {
         Some(rolls) => rolls,

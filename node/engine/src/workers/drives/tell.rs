@@ -74,7 +74,7 @@ pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Resu
     engine.headroom.lock().insert(volume.id(), unused.unwrap_or(0).saturating_sub(usage.room));
     let used = usage.shards + usage.bad + usage.reserved;
     let marker = volume.marker();
-    let has_strays = has_strays(engine, volume, carried_to.is_some()).await?;
+    let has_strays = has_strays(engine, volume).await?;
     let capacity = volume.capacity().unwrap_or(used + usage.room);
     let info = VolumeInfo {
         volume: marker.volume,
