@@ -183,6 +183,8 @@ pub struct Share {
     /// A photo whose last save looks damaged.
     pub damaged: Option<Vec<u8>>,
     pub has_photos: bool,
+    /// How many of the `files` lie on each drive that is mounted inside the folder, by its mount point.
+    pub on_inner_drives: BTreeMap<Vec<u8>, u64>,
 }
 
 pub(crate) struct FormerDrive {

@@ -323,3 +323,18 @@ fn a_new_drive_may_be_the_unplugged_photo_drive(add_computer: fn(&mut Cluster)) 
         column(&status["volumes"], "state").iter().filter(|state| **state == "retired").count() == 2
     });
 }
+
+#[test]
+fn a_drive_that_is_mounted_inside_a_folder_is_not_retired_with_its_originals() {
+    let cluster = laptop();
+    let [pictures, inner] = ["Pictures", "Pictures/Adams"].map(|name| cluster.place(name));
+    let Some(_plugged) = Plugged::at(&inner, &cluster.place("image"), "ext4") else { return };
+    protect(&cluster, &pictures);
+    let backup = inner.join("Safelight");
+    add_without_room(&cluster, &backup);
+    let retiring = cluster.ask("studio", &words!["volume", "retire", backup]).done();
+    assert!(retiring["volumes"][0]["kept_for"].to_string().contains("Adams"), "{retiring:#}");
+    assert!(!has_retired_drive(&cluster.status("studio")));
+    cluster.ask("studio", &words!["watch", "remove", pictures]).done();
+    cluster.until("studio", "it may go", has_retired_drive);
+}

@@ -39,7 +39,7 @@ use crate::watches::{Census, FormerDrive, Shared, WatchSettings, WatchTarget};
 const PROBES: usize = 32;
 const PROBED_RECORDS: usize = 4096;
 /// When a folder was last seen is written down once an hour.
-const SEEN_MS: u64 = 3600 * 1000;
+pub(crate) const SEEN_MS: u64 = 3600 * 1000;
 
 /// Folders in a folder; `None` for all.
 pub type Within = Option<BTreeSet<Vec<u8>>>;
@@ -140,6 +140,7 @@ impl Folder {
             return Ok(Arc::clone(census));
         }
         let mut census = Census::new();
+        let state = self.state()?;
         self.recorded(|path, item| {
             if let Some(file) =
                 item.file().filter(|file| matches!(file.presence, Presence::There | Presence::Missing))
@@ -147,6 +148,12 @@ impl Folder {
                 let share = census.entry(file.shoot.clone()).or_default();
                 match file.presence {
                     Presence::There => {
+                        if let Some(at) = state.inner_drive_of(path) {
+                            *share
+                                .on_inner_drives
+                                .entry(state.inner_drives[at].point.clone())
+                                .or_default() += 1;
+                        }
                         share.has_photos |= is_frame(path);
                         if is_frame(path) && looks_damaged(file) {
                             share.damaged = Some(path.to_vec());

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::ControlFlow;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use safelight_common::notice::public;
@@ -14,7 +15,7 @@ use safelight_folders::lineage;
 use safelight_proto::id::{Hash, RollId};
 use safelight_proto::journal::{FileItem, Presence};
 use safelight_proto::vocabulary::Rule;
-use safelight_store::db::folders::{FolderId, Place};
+use safelight_store::db::folders::{FolderId, FolderState, Place};
 use safelight_store::{Store, StoreError};
 
 use super::evidence::{device_of, found_volumes};
@@ -39,7 +40,7 @@ pub async fn lack(
         )));
     };
     let mut folders = with_store(engine, present).await?;
-    for (_, place) in &mut folders {
+    for FolderPart { place, .. } in &mut folders {
         place.device = device_of(engine, place);
     }
     let present = folders.len();
@@ -48,7 +49,7 @@ pub async fn lack(
         .ask(move |node| {
             let rolls = node
                 .with_references(&Vec::from_iter(rolls.iter().filter_map(|roll| node.manifest().body(roll))));
-            folders.retain(|(_, place)| {
+            folders.retain(|FolderPart { place, .. }| {
                 node.completes_originals(
                     &node.apart_from(
                         &drives,
@@ -114,11 +115,27 @@ async fn contents(engine: &Arc<Engine>, files: &Places) -> Result<Option<HashMap
     }))
 }
 
+/// The part of a protected folder that lies on one drive.
+struct FolderPart {
+    state: FolderState,
+    top: PathBuf,
+    /// As in [`FolderState::inner_drive_of`].
+    inner_drive: Option<usize>,
+    /// Describes that drive.
+    place: Place,
+}
+
 /// Blocks.
-fn present(store: &Store) -> Result<Vec<(FolderId, Place)>, StoreError> {
+fn present(store: &Store) -> Result<Vec<FolderPart>, StoreError> {
     let mut found = Vec::new();
-    for id in WatchSettings::protected(store).iter().map(|path| FolderId::of(path)) {
-        found.extend(store.folder(id)?.and_then(|state| state.place).filter(is_at).map(|place| (id, place)));
+    for path in WatchSettings::protected(store) {
+        let Some(state) = store.folder(FolderId::of(&path))? else { continue };
+        let Some(own) = state.place.as_ref().filter(|place| is_at(place)) else { continue };
+        let inner = state.inner_drives.iter().enumerate().map(|(at, inner)| (Some(at), &inner.place));
+        for (inner_drive, place) in [(None, own)].into_iter().chain(inner.filter(|(_, place)| is_at(place))) {
+            let top = own.top.as_path().to_owned();
+            found.push(FolderPart { state: state.clone(), top, inner_drive, place: place.clone() });
+        }
     }
     Ok(found)
 }
@@ -126,7 +143,7 @@ fn present(store: &Store) -> Result<Vec<(FolderId, Place)>, StoreError> {
 /// Blocks.
 fn count_absent(
     store: &Store,
-    folders: &[(FolderId, Place)],
+    folders: &[FolderPart],
     sources: &Sources,
     wanted: HashMap<u64, Hash>,
 ) -> Result<u64, StoreError> {
@@ -135,19 +152,20 @@ fn count_absent(
     // Who removes all of a job's files has not culled them, also if the card has another job that is still there.
     let mut removed: BTreeMap<String, Vec<&Hash>> = BTreeMap::new();
     let mut remaining_jobs = BTreeSet::new();
-    for (id, place) in folders {
-        store.each_record(*id, |path, item| {
+    for FolderPart { state, top, inner_drive, .. } in folders {
+        store.each_record(FolderId::of(state.path.as_path()), |path, item| {
             let Some(file) = item.file() else { return ControlFlow::Continue(()) };
             let Some(hash) = contents.get(&file.hash).copied().or_else(|| wanted.get(&lineage::id(file)))
             else {
                 return ControlFlow::Continue(());
             };
-            let at = place.top.as_path().join(as_path(path));
+            let at = top.join(as_path(path));
             // A card can be a protected folder, too.
             let is_sound = file.presence == Presence::There && file.doubt.is_none() && !sources.hold(&at);
+            let is_on_this_drive = state.inner_drive_of(path) == *inner_drive;
             if file.presence == Presence::Removed {
                 removed.entry(file.shoot.clone()).or_default().push(hash);
-            } else if is_sound && stat(&at).is_ok_and(|now| now.matches(file)) {
+            } else if is_sound && is_on_this_drive && stat(&at).is_ok_and(|now| now.matches(file)) {
                 absent.remove(hash);
                 remaining_jobs.insert(file.shoot.clone());
             }

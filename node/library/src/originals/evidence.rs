@@ -13,7 +13,7 @@ use safelight_engine::names::{Names, normal_name};
 use safelight_engine::workers::drives::recorded_device;
 use safelight_proto::id::{ShootId, VolumeId};
 use safelight_proto::vocabulary::Rule;
-use safelight_store::db::folders::Place;
+use safelight_store::db::folders::{InnerDrive, Place};
 
 use super::log::CheckLog;
 use crate::checkout::account::text;
@@ -23,7 +23,7 @@ use crate::context::Library;
 
 const MOUNT_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The working folder and the watched folders at one time.
+/// The working folder, the watched folders and the drives that are mounted inside them, at one time.
 pub struct Folders {
     pub evidence: Vec<safety::Folder>,
     /// In the order of `evidence`.
@@ -39,6 +39,25 @@ struct Part {
     unreadable: Option<String>,
 }
 
+impl Part {
+    fn new(
+        folder: usize,
+        files: u64,
+        missing: u64,
+        damaged: Option<String>,
+        unreadable: Option<String>,
+    ) -> Self {
+        let originals = Originals {
+            folder,
+            files,
+            missing,
+            has_damaged: damaged.is_some(),
+            has_unreadable: unreadable.is_some(),
+        };
+        Self { originals, damaged, unreadable }
+    }
+}
+
 /// Why originals are no copy, and what helps.
 pub struct Explanation {
     pub reason: String,
@@ -50,46 +69,59 @@ impl Folders {
         let counts_originals = library.engine.core.ask(|node| node.manifest().rule(None).originals).await?;
         let mut all = Self { evidence: Vec::new(), paths: Vec::new(), parts: BTreeMap::new() };
         for folder in Folder::all(library) {
-            let read = folder.with(move |folder| {
-                let log = CheckLog::of(&folder.library.engine, &folder.path)?;
-                let census = if counts_originals { folder.census()? } else { Arc::default() };
-                Ok((folder.state()?.place, log, census))
-            });
-            let (place, log, census) = read.await?;
-            for (shoot, share) in census.iter() {
-                let unreadable = log.unread.get(shoot).map(|path| text(path));
-                let originals = Originals {
-                    folder: all.evidence.len(),
-                    files: share.files,
-                    missing: share.missing,
-                    has_damaged: share.damaged.is_some(),
-                    has_unreadable: unreadable.is_some(),
-                };
-                let damaged = share.damaged.as_deref().map(text);
-                all.parts.entry(normal_name(shoot)).or_default().push(Part {
-                    originals,
-                    damaged,
-                    unreadable,
-                });
-            }
-            let device = place.as_ref().and_then(|place| device_of(&library.engine, place));
-            let location = locate(&library.engine, device, place.as_ref().map(|place| place.drive.as_path()));
-            let location =
-                Location { found_volumes: place.as_ref().map(found_volumes).unwrap_or_default(), ..location };
-            let state = match unplugged_since(&folder, &location).await? {
-                _ if folder.is_gone() => FolderState::Gone,
-                Some(last_seen_ms) => FolderState::Unplugged { last_seen_ms },
-                None => FolderState::Present,
-            };
-            all.evidence.push(safety::Folder {
-                location,
-                state,
-                unchecked_ms: log.age_ms(),
-                has_unstored_work: folder.has_unstored_work(),
-            });
-            all.paths.push(folder.now_at());
+            all.add(&folder, counts_originals).await?;
         }
         Ok(all)
+    }
+
+    /// Adds `folder`, and each drive that is mounted inside it as a folder of its own.
+    async fn add(&mut self, folder: &Folder, counts_originals: bool) -> Result<(), Failure> {
+        let read = folder.with(move |folder| {
+            let log = CheckLog::of(&folder.library.engine, &folder.path)?;
+            let census = if counts_originals { folder.census()? } else { Arc::default() };
+            Ok((folder.state()?, log, census))
+        });
+        let (stored, log, census) = read.await?;
+        let first = self.evidence.len();
+        for (shoot, share) in census.iter() {
+            let parts = self.parts.entry(normal_name(shoot)).or_default();
+            let mut files = share.files;
+            let mut inner_parts = Vec::new();
+            for (at, inner) in stored.inner_drives.iter().enumerate() {
+                if let Some(there) = share.on_inner_drives.get(&inner.point) {
+                    files -= there;
+                    inner_parts.push(Part::new(first + 1 + at, *there, 0, None, None));
+                }
+            }
+            // Faults are mended by commands on the whole folder, so they are all reported for that.
+            let damaged = share.damaged.as_deref().map(text);
+            let unreadable = log.unread.get(shoot).map(|path| text(path));
+            if files > 0 || share.missing > 0 || damaged.is_some() || unreadable.is_some() {
+                parts.push(Part::new(first, files, share.missing, damaged, unreadable));
+            }
+            parts.extend(inner_parts);
+        }
+        let engine = &folder.library.engine;
+        let location = locate_place(engine, stored.place.as_ref());
+        let state = match unplugged_since(folder, &location).await? {
+            _ if folder.is_gone() => FolderState::Gone,
+            Some(last_seen_ms) => FolderState::Unplugged { last_seen_ms },
+            None => FolderState::Present,
+        };
+        let unchecked_ms = log.age_ms();
+        let has_unstored_work = folder.has_unstored_work();
+        self.evidence.push(safety::Folder { location, state, unchecked_ms, has_unstored_work });
+        self.paths.push(folder.now_at());
+        for InnerDrive { place, is_mounted, .. } in stored.inner_drives {
+            let location = locate_place(engine, Some(&place));
+            let state = match state {
+                FolderState::Present if !is_mounted => FolderState::Unplugged { last_seen_ms: place.seen_ms },
+                state => state,
+            };
+            self.evidence.push(safety::Folder { location, state, unchecked_ms, has_unstored_work });
+            self.paths.push(place.top.as_path().to_owned());
+        }
+        Ok(())
     }
 
     /// The originals of the shoot with these ids and this name.
@@ -211,6 +243,12 @@ async fn unplugged_since(folder: &Folder, location: &Location) -> Result<Option<
 pub(super) fn device_of(engine: &Engine, place: &Place) -> Option<String> {
     let file_system = place.drive_id.as_ref().and_then(|id| id.as_text());
     file_system.and_then(|id| recorded_device(engine, id)).or_else(|| place.device.clone())
+}
+
+fn locate_place(engine: &Engine, place: Option<&Place>) -> Location {
+    let device = place.and_then(|place| device_of(engine, place));
+    let location = locate(engine, device, place.map(|place| place.drive.as_path()));
+    Location { found_volumes: place.map(found_volumes).unwrap_or_default(), ..location }
 }
 
 pub(super) fn found_volumes(place: &Place) -> BTreeSet<VolumeId> {

@@ -69,6 +69,28 @@ pub struct FolderState {
     /// This state was restored from a backup, so `pending_files` and `pending_mounts` are unknown.
     #[serde(default)]
     pub is_outdated: bool,
+    /// The drives that are, or were, mounted inside the folder.
+    #[serde(default)]
+    pub inner_drives: Vec<InnerDrive>,
+}
+
+impl FolderState {
+    /// The position in `inner_drives` of the drive that `path` lies on. `None` for the folder's own drive.
+    pub fn inner_drive_of(&self, path: &[u8]) -> Option<usize> {
+        let drives = self.inner_drives.iter().enumerate();
+        let above = drives.filter(|(_, drive)| {
+            path.strip_prefix(&drive.point[..]).is_some_and(|rest| rest.starts_with(b"/"))
+        });
+        above.max_by_key(|(_, drive)| drive.point.len()).map(|(at, _)| at)
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct InnerDrive {
+    /// Its mount point, as a path in the folder's tree.
+    pub point: Vec<u8>,
+    pub place: Place,
+    pub is_mounted: bool,
 }
 
 /// Where a folder was last seen.
@@ -259,6 +281,7 @@ impl Store {
             pending_mounts: Vec::new(),
             is_deleted: false,
             is_outdated: false,
+            inner_drives: Vec::new(),
         };
         self.db.write(|write| {
             write.delete_table(Released::new(&released_table(watched)))?;

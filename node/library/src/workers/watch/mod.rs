@@ -8,6 +8,7 @@ mod catalogs;
 mod departed;
 mod gathered;
 mod gathering;
+mod inner_drives;
 mod links;
 mod losses;
 mod misplaced;

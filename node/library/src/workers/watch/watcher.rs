@@ -215,6 +215,7 @@ impl Watcher {
         }
         self.counts.extend(std::mem::take(&mut scan.counts));
         self.within = Some(scan.open.clone());
+        self.record_inner_drives(&drive).await?;
         self.report_inner_drives(&drive, &scan, hears_all.is_some()).await?;
         self.report_departures(&drive, &scan).await?;
         self.settling.observe(&scan, self.now_ms(), timing().file_settled.as_millis() as u64);
