@@ -1,7 +1,7 @@
 //! Frees staged shards once the volume that they were made for has them.
 
 use safelight_proto::id::{RollId, VolumeId};
-use safelight_proto::record::Roll;
+use safelight_proto::record::{Body, Key, Layout, Roll};
 
 use crate::event::{Effect, Shard};
 use crate::manifest::holds;
@@ -25,6 +25,9 @@ pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
     let holdings = cx.manifest().holdings(&roll);
     let Some(held) = holdings.get(&layout.coding) else { return };
     if layout.volumes.iter().any(|volume| held.contains_key(volume) && is_doubtful(cx, volume)) {
+        return;
+    }
+    if relies_on_silent_stager(cx, layout) {
         return;
     }
     let arrived = |index: u8| {
@@ -60,6 +63,25 @@ fn is_doubtful(state: &State, volume: &VolumeId) -> bool {
     let is_missing = info.absent != 0 && !info.media.is_removable();
     let is_outdated = state.presence().awaited().contains(&host);
     (is_silent || is_missing || is_outdated) && state.volume_counts(volume)
+}
+
+/// Whether `layout` wants a shard where a computer that is out of reach had only staged it. That computer still goes by its own
+/// layout, and may have freed the shard.
+fn relies_on_silent_stager(state: &State, layout: &Layout) -> bool {
+    let manifest = state.manifest();
+    (0u8..).zip(&layout.volumes).any(|(index, volume)| {
+        let Some(host) = manifest.host_of(volume).filter(|host| !state.is_near(host)) else { return false };
+        let Some(Body::Layout(theirs)) =
+            manifest.get(&Key::Layout(layout.roll, host)).map(|entry| &entry.body)
+        else {
+            return false;
+        };
+        let is_claimed = || holds(manifest.holdings(&layout.roll).get(&layout.coding), volume, index);
+        theirs.coding == layout.coding
+            && theirs.volumes.get(usize::from(index)).is_some_and(|wanted| wanted != volume)
+            && state.volume_counts(volume)
+            && is_claimed()
+    })
 }
 
 /// Whether the roll keeps its rule without this shard: by what lies where the layout wants it and by what else is here.
