@@ -351,8 +351,9 @@ impl Simulation {
         let runs = |m: &usize| self.machines[*m].running().is_some() && self.machines[*m].tender.is_none();
         let copied: Vec<usize> = self.backups.keys().copied().filter(runs).collect();
         let one = dice.pick(&copied).copied()?;
-        // A thief's machine is asked nothing.
-        let helps = |m: &usize| *m != one && self.node(*m).is_some() && !self.machines[*m].stolen;
+        // A thief's machine is asked nothing, and a liar may be removed before it has told anybody.
+        let is_honest = |m: &usize| !self.machines[*m].stolen && !self.machines[*m].lies;
+        let helps = |m: &usize| *m != one && self.node(*m).is_some() && is_honest(m);
         let others: Vec<usize> = (0..self.machines.len()).filter(helps).collect();
         let known = |roll: &RollId| {
             others.iter().any(|m| self.node(*m).is_some_and(|n| n.manifest().roll(roll).is_some()))
