@@ -15,6 +15,7 @@ use safelight_library::journal::{self, PREDECESSORS};
 use safelight_library::store::with_store;
 use safelight_library::thinning::{self, Chosen};
 use safelight_library::watches::{self, WatchSettings};
+use safelight_library::workers::restored;
 use safelight_library::{Library, landing, naming};
 
 use crate::accounts;
@@ -23,7 +24,7 @@ use crate::links::recall::{self, Recall};
 use crate::withdrawn::{self, Withdrawn};
 
 /// Notes that are made again, or only shown for a while. The log tells of them.
-const DISPOSABLE: [&str; 13] = [
+const DISPOSABLE: [&str; 14] = [
     "last-recovery",
     "arrivals",
     "deleted-doubles",
@@ -36,6 +37,7 @@ const DISPOSABLE: [&str; 13] = [
     "takeover",
     "folders-in-setup",
     "unlisted-guests",
+    restored::LAST_LEFT_EARLY,
     web::WELCOME,
 ];
 

@@ -33,7 +33,9 @@ pub enum VolumeError {
     StillOpen,
     #[error("{drive} is in use, so it is not lost")]
     InUse { drive: String },
-    #[error("that drive has left before; nothing on it is needed")]
+    #[error(
+        "that drive was retired and has been unplugged. Do not erase it unless your library is safe without it"
+    )]
     LeftBefore,
 }
 
