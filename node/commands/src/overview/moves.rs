@@ -20,7 +20,7 @@ pub struct Moves {
     pub steps: Vec<Notice>,
     /// The old computers whose drives and buckets have all moved here.
     pub finishing: Vec<(NodeId, Succession)>,
-    /// The state of each old computer that its [`Succession`] is about.
+    /// For each old computer, the last moments that were taken over when its [`Succession`] was computed.
     pub taken_over: BTreeMap<NodeId, LastMoments>,
     /// The old computers that answered the latest check. One that did not may have new work that it has not reported.
     pub answering: Vec<NodeId>,

@@ -95,7 +95,7 @@ impl Home {
             Write::Promise(volume, hash, until) => set(&mut memory.promised, (*volume, *hash), *until),
             Write::Met(node, since) => drop(memory.met.insert(*node, *since)),
             Write::Heard(node, heard) => drop(memory.heard.insert(*node, *heard)),
-            // Only folders depend on it, and the world has none.
+            // Only folder watchers read this flag, and they are not simulated.
             Write::Restored => {}
             Write::PutInvite { hash, role, expires, used_by } => {
                 let state = InviteState { used_by: *used_by, ..InviteState::new(*role, *expires) };

@@ -93,7 +93,7 @@ impl Folders {
                     inner_parts.push(Part::new(first + 1 + at, *there, 0, None, None));
                 }
             }
-            // Faults are mended by commands on the whole folder, so they are all reported for that.
+            // Repair commands take the whole folder, so faults on an inner drive are reported for the outer folder.
             let damaged = share.damaged.as_deref().map(text);
             let unreadable = log.unread.get(shoot).map(|path| text(path));
             if files > 0 || share.missing > 0 || damaged.is_some() || unreadable.is_some() {

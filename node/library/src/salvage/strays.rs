@@ -215,7 +215,8 @@ fn lacking(
     let is_own = |identity: &Identity| identity.counts.is_only_by(writer_of(&engine.me));
     let saves = LazyCell::new(|| LatestSaves::of(&engine.store));
     let is_lacking = |roll: &RollId, shoot: &str, entry: &Entry| {
-        // A crash leaves such files: the card's gap or a later save accounts for them. Other own ones were forgotten with a data folder.
+        // A crash can leave this computer's own files as strays. They are skipped if the interrupted ingest is already reported, or if a
+        // folder has stored a later save. Any other own file was forgotten when the data folder was restored.
         let is_leftover = || {
             entry.details.identity.as_ref().is_some_and(is_own)
                 && (leftovers.contains(roll) || entry.details.is_edit && saves.supersede(shoot, entry))

@@ -65,7 +65,7 @@ pub async fn list(engine: &Engine) -> Result<BTreeSet<VolumeId>, Stopped> {
 /// Publishes the forgotten drives as absent.
 pub(super) async fn report_absent(engine: &Arc<Engine>) -> Result<(), Stopped> {
     for id in list(engine).await? {
-        // It may still be plugged in where no search looks, so it does not count at a place of its own.
+        // The drive may still be plugged in here at an unusual path, so it must not count as kept off-site.
         tell::absent(engine, id, false, false).await;
     }
     Ok(())
