@@ -93,6 +93,7 @@ impl Library {
             bucket: None,
             waits: 0,
             has_strays: false,
+            strays_mark: 0,
             fault: None,
             last_seen: 0,
             same_drive_as: Default::default(),

@@ -205,7 +205,7 @@ impl Backlog {
     }
 
     /// Counts `folder` as a gap until its watcher reports on it.
-    pub(crate) fn add_unscanned(&self, folder: &Path) {
+    pub fn add_unscanned(&self, folder: &Path) {
         self.state.lock().add_unscanned(folder);
         self.changed.raise();
     }

@@ -111,6 +111,8 @@ pub struct VolumeInfo {
     pub waits: u64,
     /// It came from another computer, and may hold work that the library does not know.
     pub has_strays: bool,
+    /// On a vault: changes whenever the set of those unknown rolls does. Zero if unknown.
+    pub strays_mark: u64,
     /// It only carries shards to this site.
     pub carried_to: Option<Site>,
     /// Set if it is a storage bucket.

@@ -33,6 +33,7 @@ fn bodies() -> Vec<Body> {
         bucket: None,
         waits: 0,
         has_strays: false,
+        strays_mark: 0,
         fault: None,
         last_seen: 0,
         same_drive_as: Default::default(),

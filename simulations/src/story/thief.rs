@@ -279,6 +279,7 @@ fn drives(node: &Node, site: &Site, dice: &mut Dice) -> Vec<Body> {
         bucket: None,
         waits: 0,
         has_strays: false,
+        strays_mark: 0,
         fault: None,
         last_seen: 0,
         same_drive_as: Default::default(),

@@ -8,14 +8,14 @@ use safelight_common::{Failure, Signal, timing, wall_millis};
 use safelight_engine::settings::list::{KEEP_LOCAL, SETTINGS, WORKING_FOLDER};
 use safelight_engine::settings::web;
 use safelight_engine::tasks::{Job, Next, Worker};
-use safelight_folders::history::changes;
+use safelight_folders::history::{History, changes};
 use safelight_folders::tree::Tree;
 use safelight_library::journal::{Log, PREDECESSORS, read_new};
 use safelight_library::store::with_store;
 use safelight_library::workers::restored;
 use safelight_library::{landing, naming, thinning, watches};
 use safelight_proto::id::NodeId;
-use safelight_proto::journal::Item;
+use safelight_proto::journal::{Item, Subject};
 use safelight_store::db::links::{Link, SentFile};
 use safelight_store::sealed::{AUTHORITY, Sealed};
 use safelight_store::{Store, StoreError};
@@ -27,7 +27,7 @@ use zeroize::Zeroizing;
 use super::folders::{self, FormerFolder};
 use super::handover::{self, Handover};
 use super::on_drive::{self, OnDrive};
-use super::{forgotten, unsent};
+use super::{forgotten, omissions, unsent};
 use crate::accounts::Roster;
 use crate::alerts::ways::Way;
 use crate::app::App;
@@ -174,6 +174,24 @@ impl Parts {
         };
         Ok(Self(tree.into_iter().filter_map(open).collect()))
     }
+
+    /// Unseals only the parts with these `keys`. Blocks.
+    pub(super) fn open_only(store: &Store, tree: &Tree, keys: &[&str]) -> Result<Self, StoreError> {
+        let parts = keys.iter().filter_map(|key| tree.get_key_value(key.as_bytes()));
+        Self::open(store, parts.map(|(key, item)| (key.clone(), item.clone())).collect())
+    }
+}
+
+/// The last set-up of each branch. A restored data folder that changes its set-up starts a new one. Blocks.
+pub(super) fn own_branches(store: &Store, me: NodeId) -> Result<Vec<Tree>, StoreError> {
+    let is_own_setup = |history: &History| history.studio == me && history.subject == Subject::Setup;
+    let mut setups = Vec::new();
+    for history in store.histories(is_own_setup, usize::MAX)? {
+        // An unreadable branch must not hide the others.
+        setups
+            .extend(history.tips_beside(&[]).into_iter().filter_map(|tip| store.tree(history.id, tip).ok()));
+    }
+    Ok(setups)
 }
 
 /// Writes the set-up into the journal whenever it has changed.
@@ -254,19 +272,25 @@ pub(crate) async fn write(app: &Arc<App>) -> Result<(), Failure> {
     let is_sound = move |key: &[u8]| held.iter().all(|held| held.as_bytes() != key);
     let store = Arc::clone(&app.engine.store);
     let is_journal_whole = read_new(&app.engine).await?;
-    let (fail, mut failed) = oneshot::channel();
-    let decide =
-        move |before: Tree| match recall_forgotten(&store, me, &before, &now, is_journal_whole, &is_sound) {
-            Ok(false) => changes(before, now).into_iter().filter(|(key, _)| is_sound(key)).collect(),
-            // The store has changed, which triggers another round with the complete set-up.
-            Ok(true) => Vec::new(),
-            Err(error) => {
-                let _ = fail.send(error);
-                Vec::new()
-            }
-        };
+    let (sender, mut outcome) = oneshot::channel();
+    let decide = move |before: Tree| {
+        let compared = omissions::unknown(&store, me, &now).and_then(|unknown| {
+            Ok((unknown, recall_forgotten(&store, me, &before, &now, is_journal_whole, &is_sound)?))
+        });
+        // Otherwise the store changes, which triggers another round with the complete set-up.
+        let is_complete = matches!(&compared, Ok((unknown, false)) if unknown.is_empty());
+        let _ = sender.send(compared.map(|(unknown, _)| unknown));
+        if is_complete {
+            changes(before, now).into_iter().filter(|(key, _)| is_sound(key)).collect()
+        } else {
+            Vec::new()
+        }
+    };
     Log::SETUP.record(&app.engine, None, decide).await?;
-    failed.try_recv().map_or(Ok(()), |error| Err(error.into()))
+    for other in outcome.try_recv().unwrap_or(Ok(Vec::new()))? {
+        omissions::merge(app, other).await?;
+    }
+    Ok(())
 }
 
 /// Copies into the store what the library's `recorded` set-up has and a restored data folder has forgotten, before `current`
@@ -289,9 +313,6 @@ fn recall_forgotten(
 
 /// Blocks.
 fn withdrawn_in(store: &Store, setup: &Tree) -> Withdrawn {
-    let part = setup.get(withdrawn::KEY.as_bytes()).map(|item| (withdrawn::KEY.into(), item.clone()));
-    Parts::open(store, Tree::from_iter(part))
-        .ok()
-        .and_then(|parts| parts.get(withdrawn::KEY))
-        .unwrap_or_default()
+    let parts = Parts::open_only(store, setup, &[withdrawn::KEY]);
+    parts.ok().and_then(|parts| parts.get(withdrawn::KEY)).unwrap_or_default()
 }

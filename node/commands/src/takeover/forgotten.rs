@@ -19,7 +19,7 @@ use safelight_proto::journal::Subject;
 use safelight_store::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 
-use super::copy::Parts;
+use super::copy::{Parts, own_branches};
 use super::folders::{self, FormerFolder};
 use super::on_drive;
 use crate::withdrawn::change_document;
@@ -65,9 +65,7 @@ pub(super) fn remember(
 
 fn folders_in(store: &Store, setup: &Tree) -> Result<Vec<FormerFolder>, StoreError> {
     let keys = [WORKING_FOLDER, watches::KEY, on_drive::KEY, folders::KEY];
-    let parts =
-        keys.iter().filter_map(|key| Some((key.as_bytes().to_vec(), setup.get(key.as_bytes())?.clone())));
-    Ok(FormerFolder::in_setup(&Parts::open(store, parts.collect())?))
+    Ok(FormerFolder::in_setup(&Parts::open_only(store, setup, &keys)?))
 }
 
 /// The store keeps a folder's records when it is no longer protected, so it has them for every history that it has written.
@@ -83,7 +81,11 @@ fn known_only_by_history(store: &Store, me: NodeId, since_ms: u64) -> Result<Vec
     if histories.is_empty() {
         return Ok(Vec::new());
     }
-    let described = folders_in_all_branches(store, me)?;
+    // An abandoned branch of the set-up still says which drive each folder is on.
+    let mut described = Vec::new();
+    for setup in own_branches(store, me)? {
+        described.extend(folders_in(store, &setup)?);
+    }
     let folders = histories.into_iter().map(|history| {
         let path = String::from_utf8_lossy(&history.folder).into_owned();
         if let Some(folder) =
@@ -95,17 +97,4 @@ fn known_only_by_history(store: &Store, me: NodeId, since_ms: u64) -> Result<Vec
         FormerFolder { path, shoot, shoot_per_folder: history.has_jobs, ..FormerFolder::default() }
     });
     Ok(folders.collect())
-}
-
-/// A restored data folder that changes its set-up starts a new branch. The old branch still says which drive each folder is on.
-fn folders_in_all_branches(store: &Store, me: NodeId) -> Result<Vec<FormerFolder>, StoreError> {
-    let is_own_setup = |history: &History| history.studio == me && history.subject == Subject::Setup;
-    let mut folders = Vec::new();
-    for history in store.histories(is_own_setup, usize::MAX)? {
-        // An unreadable branch must not keep a forgotten folder from being reported.
-        for setup in history.tips_beside(&[]).into_iter().filter_map(|tip| store.tree(history.id, tip).ok()) {
-            folders.extend(folders_in(store, &setup)?);
-        }
-    }
-    Ok(folders)
 }

@@ -10,6 +10,7 @@ pub(crate) mod damage;
 pub mod folders;
 mod forgotten;
 pub(crate) mod handover;
+mod omissions;
 mod on_drive;
 pub(crate) mod others;
 pub(crate) mod returned;

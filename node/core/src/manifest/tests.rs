@@ -100,6 +100,7 @@ fn holdings_count_only_from_the_volumes_own_node() {
         bucket: None,
         waits: 0,
         has_strays: false,
+        strays_mark: 0,
         fault: None,
         last_seen: 0,
         same_drive_as: Default::default(),

@@ -170,6 +170,7 @@ fn info_of(drive: &Drive, refuses: u64) -> VolumeInfo {
         bucket: None,
         waits: 0,
         has_strays: false,
+        strays_mark: 0,
         fault: None,
         last_seen: 0,
         same_drive_as: Default::default(),

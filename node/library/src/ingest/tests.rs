@@ -224,6 +224,7 @@ impl Lab {
             bucket: None,
             waits: 0,
             has_strays: false,
+            strays_mark: 0,
             fault: None,
             last_seen: 0,
             same_drive_as: Default::default(),

@@ -1,37 +1,36 @@
-//! Tells whether a stray save of a file is older than the one that a protected folder has stored since.
+//! Tells whether the library has a later save of a stray file.
 
 use std::collections::HashMap;
-use std::ops::ControlFlow;
+use std::sync::Arc;
 
+use safelight_engine::Engine;
 use safelight_proto::catalog::Entry;
-use safelight_store::Store;
-use safelight_store::db::folders::FolderId;
+use safelight_proto::id::FileId;
+use tokio::runtime::Handle;
 
-use crate::watches::WatchSettings;
+use crate::listing::Lists;
 
-/// The modification time of each recorded file, by its shoot and its name there.
-pub(super) struct LatestSaves(HashMap<(String, Vec<u8>), i64>);
+/// The latest modification time of each file of a shoot. Files are compared by identity, since two photos can have one name.
+pub(super) struct LatestSaves(HashMap<FileId, i64>);
 
 impl LatestSaves {
-    /// A folder whose records cannot be read supersedes nothing. Blocks.
-    pub(super) fn of(store: &Store) -> Self {
+    /// A shoot whose lists cannot be read supersedes nothing. Blocks.
+    pub(super) fn of(engine: &Arc<Engine>, shoot: &str) -> Self {
+        let lists = Handle::current().block_on(Lists::named(engine, shoot));
+        let catalogs = lists.iter().flat_map(|lists| &lists.lists);
         let mut saves = HashMap::new();
-        for folder in WatchSettings::protected(store) {
-            let read = store.each_record(FolderId::of(&folder), |_, item| {
-                saves.extend(
-                    item.file().map(|file| ((file.shoot.clone(), file.name.clone()), file.modified_ns)),
-                );
-                ControlFlow::Continue(())
-            });
-            if let Err(error) = read {
-                tracing::debug!(%error, "a folder's records are not compared with the strays");
-            }
+        for (file, modified_ns) in catalogs.flat_map(|(_, catalog)| &catalog.entries).filter_map(save) {
+            saves.entry(file).and_modify(|latest| *latest = modified_ns.max(*latest)).or_insert(modified_ns);
         }
         Self(saves)
     }
 
-    pub(super) fn supersede(&self, shoot: &str, entry: &Entry) -> bool {
-        let latest = self.0.get(&(shoot.to_owned(), entry.path_bytes().to_vec()));
-        latest.zip(entry.modified_ns).is_some_and(|(latest, stray)| *latest > stray)
+    pub(super) fn supersede(&self, stray: &Entry) -> bool {
+        save(stray)
+            .is_some_and(|(file, modified_ns)| self.0.get(&file).is_some_and(|latest| *latest > modified_ns))
     }
+}
+
+fn save(entry: &Entry) -> Option<(FileId, i64)> {
+    Some((entry.details.identity.as_ref()?.file, entry.modified_ns?))
 }

@@ -2,7 +2,6 @@
 //!
 //! The files in a drive's [`Strays`] are in the backlog until the library has them, or the owner leaves them out.
 
-use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
@@ -200,7 +199,7 @@ async fn unknown_on(
 
 /// The rolls of these shards that may hold work which the library lacks. `leftovers` may be those of an interrupted ingest. Blocks.
 fn lacking(
-    engine: &Engine,
+    engine: &Arc<Engine>,
     shards: &[(RollId, PathBuf)],
     leftovers: &BTreeSet<RollId>,
 ) -> BTreeMap<RollId, Lacking> {
@@ -213,13 +212,16 @@ fn lacking(
         let _ = salvage.add(ShardFile { path: path.clone(), len, dir: 0, reads: Arc::clone(&reads) });
     }
     let is_own = |identity: &Identity| identity.counts.is_only_by(writer_of(&engine.me));
-    let saves = LazyCell::new(|| LatestSaves::of(&engine.store));
-    let is_lacking = |roll: &RollId, shoot: &str, entry: &Entry| {
-        // A crash can leave this computer's own files as strays. They are skipped if the interrupted ingest is already reported, or if a
-        // folder has stored a later save. Any other own file was forgotten when the data folder was restored.
-        let is_leftover = || {
+    let mut saves = BTreeMap::new();
+    let mut is_superseded = |shoot: &str, entry: &Entry| {
+        saves.entry(shoot.to_owned()).or_insert_with(|| LatestSaves::of(engine, shoot)).supersede(entry)
+    };
+    let mut is_lacking = |roll: &RollId, shoot: &str, entry: &Entry| {
+        // A crash can leave this computer's own files as strays. They are skipped if the interrupted ingest is already reported, or if the
+        // library has a later save. Any other own file was forgotten when the data folder was restored.
+        let mut is_leftover = || {
             entry.details.identity.as_ref().is_some_and(is_own)
-                && (leftovers.contains(roll) || entry.details.is_edit && saves.supersede(shoot, entry))
+                && (leftovers.contains(roll) || entry.details.is_edit && is_superseded(shoot, entry))
         };
         !engine.store.rolls_listing(entry.bytes, entry.hash).is_ok_and(|rolls| !rolls.is_empty())
             && !is_leftover()

@@ -11,7 +11,7 @@ use safelight_common::{Failure, Signal, Step, notice, timing};
 use safelight_core::node::Node;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_proto::vocabulary::Role;
-use safelight_store::db::backlog::Inlet;
+use safelight_store::db::backlog::{Gap, Inlet};
 
 use crate::backlog::{Gaps, file_gap};
 use crate::context::Library;
@@ -52,10 +52,11 @@ fn gaps(node: &Node) -> Gaps {
     let reason = notice!(
         "vault-strays",
         "this drive holds work that your library does not know, and may be its only copy. Take in your last cards again, or get that \
-         work out of the drive's backup folder: {}. Then leave this drive's files out",
+         work out of the drive's backup folder: {}. Once you have it back, or if you do not need it, leave it out to end this warning",
         Step::SalvageDrives
     );
+    let gap = |mark| Gap { mark: Some(mark), ..file_gap(reason.clone(), None) };
     drives
-        .map(|(_, info)| (plain(&node.drive_name(&info.volume)).to_string(), file_gap(reason.clone(), None)))
+        .map(|(_, info)| (plain(&node.drive_name(&info.volume)).to_string(), gap(info.strays_mark)))
         .collect()
 }

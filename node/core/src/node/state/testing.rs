@@ -136,6 +136,7 @@ pub(crate) fn volume_info(member: u8, media: Media) -> Body {
         bucket: None,
         waits: 0,
         has_strays: false,
+        strays_mark: 0,
         fault: None,
         last_seen: 0,
         same_drive_as: Default::default(),

@@ -105,6 +105,7 @@ pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Res
         inbox: 0,
         waits: 0,
         has_strays: problem == Some(BucketError::TakenOver),
+        strays_mark: 0,
         carried_to: None,
         bucket: Some(bucket),
         fault: None,

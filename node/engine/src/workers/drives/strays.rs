@@ -81,6 +81,14 @@ pub(super) async fn has_strays(engine: &Engine, volume: &FsVolume) -> Result<boo
     Ok(!intake.unknown_rolls.lock().insert(unknown).is_empty())
 }
 
+/// A digest of the unknown rolls that [`has_strays`] last found on a vault's drive. Zero if there are none.
+pub(super) fn strays_mark(engine: &Engine, id: VolumeId) -> u64 {
+    let rolls = engine.volumes.intake(&id).and_then(|intake| intake.unknown_rolls.lock().clone());
+    // Roll ids are random, so their first bytes serve as hashes.
+    let prefix = |roll: RollId| u64::from_le_bytes(std::array::from_fn(|at| roll.0[at]));
+    BTreeSet::from_iter(rolls.into_iter().flatten()).into_iter().map(prefix).fold(0, u64::wrapping_add)
+}
+
 /// Whether the library has `roll`, or has erased it.
 pub fn is_known(node: &Node, roll: &RollId) -> bool {
     node.manifest().body(roll).is_some() || node.manifest().is_entombed(roll)

@@ -13,7 +13,7 @@ use safelight_proto::limit;
 use safelight_proto::record::{Body, Leaver, Retired, VolumeFault, VolumeInfo};
 
 use super::same_drive::volumes_beside;
-use super::strays::has_strays;
+use super::strays::{has_strays, strays_mark};
 use crate::context::Engine;
 use crate::driver::Stopped;
 use crate::settings::inbox;
@@ -92,6 +92,7 @@ pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Resu
         inbox: 0,
         waits: 0,
         has_strays,
+        strays_mark: strays_mark(engine, volume.id()),
         bucket: None,
         fault: volume.fault(),
         last_seen: 0,
