@@ -1,14 +1,12 @@
-//! A data folder that is restored from a backup has forgotten the drives that were added since, and later settings.
+//! A data folder that is restored from a backup has forgotten the drives that were added since.
 
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
 use crate::support::disk::copy_all;
-use crate::support::folders::until_files;
-use crate::support::moments::{studio_and_friend, until_friend_has_all};
-use crate::support::photos::{one, wedding};
-use crate::support::{Cluster, Tree, assert_same, column, fs, warns};
+use crate::support::photos::wedding;
+use crate::support::{Cluster, Tree, assert_same, fs, warns};
 use crate::words;
 
 const WARNING: &str = "data folder was restored from before you added";
@@ -111,31 +109,4 @@ fn a_forgotten_drive_is_found_when_it_is_plugged_in_but_not_in_a_bin() {
     fs::rename("/mnt/USB/.Trashes/Safelight", "/mnt/USB/Safelight").expect("put back");
     fs::remove_dir("/mnt/USB/.Trashes").expect("empty");
     until_drive_is_back(&cluster, &files);
-}
-
-#[test]
-fn exclusions_and_thinning_that_were_ended_since_the_backup_stay_ended() {
-    let (mut cluster, _) = studio_and_friend();
-    let jobs = cluster.place("jobs");
-    one(&jobs, "A.CR3", 770, 20_000);
-    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot", "Jobs"]).done();
-    cluster.ask("studio", &words!["watch", "exclude", "*.NEF", "*.ARW"]).done();
-    until_files(&cluster, "Jobs", 1);
-    until_friend_has_all(&cluster);
-    cluster.ask("studio", &words!["thin", "--apply"]).done();
-    until_friend_has_all(&cluster);
-    back_up_data_folder(&mut cluster);
-    cluster.introduce("studio", "friend");
-    cluster.ask("studio", &words!["watch", "exclude", "--remove", "*.NEF"]).done();
-    cluster.ask("studio", &words!["thin", "--off"]).done();
-    until_friend_has_all(&cluster);
-    cluster.stop("studio");
-    one(&jobs, "B.NEF", 771, 20_000);
-    restore_data_folder(&mut cluster);
-
-    until_files(&cluster, "Jobs", 2);
-    let excluded = cluster.ask("studio", &words!["watch", "exclude"]).done()["excluded"].clone();
-    assert_eq!(column(&excluded, "pattern"), ["*.ARW"]);
-    until_friend_has_all(&cluster);
-    assert_eq!(cluster.ask("studio", &words!["thin"]).done()["is_on"], false);
 }

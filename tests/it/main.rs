@@ -57,6 +57,7 @@ mod model;
 mod names;
 mod normal_week;
 mod notify;
+mod omissions;
 mod packing;
 mod pasted;
 mod photos;

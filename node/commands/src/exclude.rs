@@ -57,10 +57,7 @@ impl Action for WatchExclude {
         let named: Vec<Excluded> = self.patterns.iter().flat_map(meant).collect();
         if !named.is_empty() {
             let wider = Vec::from_iter(
-                named
-                    .iter()
-                    .filter(|one| one.pattern.starts_with('!') != self.remove)
-                    .map(|one| one.folder.clone()),
+                named.iter().filter(|one| one.is_inclusion() != self.remove).map(|one| one.folder.clone()),
             );
             WatchSettings::change(&app.library.watches, &app.engine.store, |all| {
                 change(&mut all.excluded, named, self.remove)

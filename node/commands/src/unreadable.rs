@@ -24,8 +24,7 @@ use crate::links::recall::{self, Recall};
 use crate::withdrawn::{self, Withdrawn};
 
 /// Notes that are made again, or only shown for a while. The log tells of them.
-const DISPOSABLE: [&str; 15] = [
-    "omissions-in-setup",
+const DISPOSABLE: [&str; 14] = [
     "last-recovery",
     "arrivals",
     "deleted-doubles",

@@ -104,6 +104,7 @@ steps! {
     AddLanding => "landing add",
     RemoveLanding => "landing remove FOLDER",
     Watches => "watch list",
+    Exclude => "watch exclude PATTERN",
     NamingHelp => "naming --help",
     WorkingFolder => "config working.folder FOLDER",
     RestoreWorking => "working restore",

@@ -50,6 +50,13 @@ pub struct Excluded {
     pub folder: Option<String>,
 }
 
+impl Excluded {
+    /// Whether the pattern asks for files that would otherwise be left out.
+    pub fn is_inclusion(&self) -> bool {
+        self.pattern.starts_with('!')
+    }
+}
+
 /// A folder that is watched.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct WatchedFolder {

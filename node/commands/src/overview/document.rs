@@ -43,6 +43,9 @@ pub struct StatusDoc {
     /// The other studios that have such files; none where one shoot was asked for. They are among the warnings, too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub not_backed_up_elsewhere: Vec<OtherBacklogDoc>,
+    /// The owner's patterns for files that this computer does not back up. The verdict does not cover those files.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub excluded: Vec<String>,
     /// The shoots, newest first.
     pub shoots: Vec<Arc<ShootDoc>>,
     /// The nodes, this one included.
@@ -118,6 +121,12 @@ impl StatusDoc {
     /// Whether any computer has files that are not backed up.
     pub fn has_backlog(&self) -> bool {
         self.not_backed_up.files > 0 || !self.not_backed_up_elsewhere.is_empty()
+    }
+
+    /// Names what the owner's patterns leave out, if anything.
+    pub fn exclusions(&self) -> Option<String> {
+        (!self.excluded.is_empty())
+            .then(|| format!("Not backed up, by your patterns: {}", sample(&self.excluded)))
     }
 
     /// Where the rule counts originals, says how many files have none, and names the shoots without any.

@@ -11,6 +11,7 @@ use safelight_engine::phrase_quiz::PhraseDoc;
 use safelight_library::Library;
 use safelight_library::shoots::{ShootDoc, all_shoots, guess_shoot, report_guess};
 use safelight_library::timetable::Timetable;
+use safelight_library::watches::WatchSettings;
 
 use super::buckets::BucketDoc;
 use super::document::{HoursDoc, PauseDoc, StatusDoc};
@@ -143,6 +144,7 @@ pub fn status(
         Cause::BacklogElsewhere(studio) => Some(elsewhere::backlog_of(node, &studio)),
         _ => None,
     });
+    let exclusions = WatchSettings::of(&engine.store).excluded.into_iter();
     Ok(StatusDoc {
         library: node.manifest().library().to_string(),
         rule: node.manifest().rule(None).to_string(),
@@ -173,6 +175,7 @@ pub fn status(
         last_answer: silence::last_answer(node, were_safe as u64),
         not_backed_up_elsewhere: other_backlogs.collect(),
         not_backed_up,
+        excluded: exclusions.filter(|one| !one.is_inclusion()).map(|one| one.pattern).collect(),
         buckets,
         home,
         phrase: extras.phrase,

@@ -1,6 +1,5 @@
 //! Puts each part of another studio's set-up to work here, and says what came of it.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -13,40 +12,19 @@ use safelight_library::checkout::staging::is_marked;
 use safelight_library::landing::folders::{self, Folder};
 use safelight_library::store::with_store;
 use safelight_library::watches::{self, CardWatch, WatchSettings, WatchedFolder};
-use safelight_library::{Library, naming, thinning};
-use serde::{Deserialize, Serialize};
+use safelight_library::{Library, naming};
+use serde::Deserialize;
 use serde_json::Value;
 
 use super::copy::{Parts, WAYS};
 use super::folders::FormerFolder;
-use super::{Heir, TakeoverDoc};
+use super::taken::Taken;
+use super::{Heir, TakeoverDoc, omissions};
 use crate::alerts::ways::Way;
-
-/// The folders and alerts of a studio that were put to work here. Each is taken over once: if it is gone since, the owner removed it.
-#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct Taken(BTreeSet<(String, String)>);
-
-impl Taken {
-    /// Whether a part is to work here, which is also told. It is known by its `kind` and `name`.
-    fn admit(
-        &mut self,
-        (kind, name): (&str, &str),
-        is_here: bool,
-        told: String,
-        done: &mut TakeoverDoc,
-    ) -> bool {
-        let is_admitted = self.0.insert((kind.to_owned(), name.to_owned())) || is_here;
-        match is_admitted {
-            true => done.taken.push(told),
-            false => done.to_do.push(format!("{told}, which you have removed here").into()),
-        }
-        is_admitted
-    }
-}
 
 /// All that holds no secret.
 pub async fn settings(
-    library: &Library,
+    library: &Arc<Library>,
     parts: &Parts,
     taken: &mut Taken,
     done: &mut TakeoverDoc,
@@ -54,6 +32,8 @@ pub async fn settings(
     if set_unless_set(library, naming::KEY, parts.text(naming::KEY)).await? {
         done.taken.push("your naming rules".into());
     }
+    omissions::take_patterns(library, parts, taken, done).await?;
+    omissions::end_outdated_thinning(library, parts, taken, done).await?;
     let former = FormerFolder::in_setup(parts);
     with_store(&library.engine, |store| {
         former
@@ -65,26 +45,6 @@ pub async fn settings(
     watched(library, parts, taken, done).await?;
     landings(library, parts, taken, done).await?;
     pages(library, parts, done).await
-}
-
-/// A thief's choice of what to thin out is not taken over.
-pub async fn thinning(
-    library: &Library,
-    parts: &Parts,
-    taken: &mut Taken,
-    done: &mut TakeoverDoc,
-) -> Result<(), Failure> {
-    let (own, keep) = (thinning::Chosen::of(&library.engine.store), parts.get(thinning::KEY));
-    if keep.is_some()
-        && own.keep.is_none()
-        && taken.admit(("thinning", ""), false, "thinning out old versions".into(), done)
-    {
-        with_store(&library.engine, move |store| {
-            store.keep_document(thinning::KEY, &thinning::Chosen { keep, ..own })
-        })
-        .await?;
-    }
-    Ok(())
 }
 
 /// Whether the setting has this value now.
@@ -144,10 +104,8 @@ async fn watched(
     struct Theirs {
         folders: Vec<Value>,
         cards: Option<CardWatch>,
-        #[serde(default)]
-        excluded: Vec<watches::Excluded>,
     }
-    let Some(Theirs { folders, cards, mut excluded }) = parts.get(watches::KEY) else { return Ok(()) };
+    let Some(Theirs { folders, cards }) = parts.get(watches::KEY) else { return Ok(()) };
     let own: WatchSettings = library.engine.store.document(watches::KEY);
     let mut found = Vec::new();
     for folder in folders {
@@ -183,19 +141,9 @@ async fn watched(
     }
     let told = "taking in cards when they are plugged in";
     let cards = cards.filter(|_| taken.admit(("cards", ""), own.cards.is_some(), told.into(), done));
-    excluded.retain(|one| {
-        !own.excluded.contains(one)
-            && taken.admit(
-                ("excluded", &format!("{one:?}")),
-                false,
-                format!("leaving out {}", plain(&one.pattern)),
-                done,
-            )
-    });
     WatchSettings::change(&library.watches, &library.engine.store, |own| {
         found.retain(|folder| own.folders.iter().all(|known| known.path != folder.path));
         own.folders.append(&mut found);
-        own.excluded.append(&mut excluded);
         own.cards = own.cards.take().or(cards);
         Ok(())
     })
@@ -260,8 +208,8 @@ async fn pages(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Resu
 pub async fn alerts(heir: Heir<'_>, parts: &Parts, mut taken: Option<&mut Taken>, done: &mut TakeoverDoc) {
     for Way { name, how, .. } in parts.get::<Vec<Way>>(WAYS).unwrap_or_default() {
         let shown = plain(&name);
-        let key = ("alerts".to_owned(), name.clone());
-        let is_new = taken.as_ref().is_some_and(|taken| !taken.0.contains(&key));
+        let key = name.clone();
+        let is_new = taken.as_ref().is_some_and(|taken| !taken.has(("alerts", &key)));
         let notifier = Arc::clone(heir.notifier);
         let target = how.target(&heir.library.engine.library_id, &heir.library.engine.me);
         let works = blocking(move || {
@@ -271,7 +219,7 @@ pub async fn alerts(heir: Heir<'_>, parts: &Parts, mut taken: Option<&mut Taken>
         if works.await {
             done.taken.push(format!("alerts by {shown}"));
             if let Some(taken) = &mut taken {
-                taken.0.insert(key);
+                taken.note(("alerts", &key));
             }
         } else if is_new {
             done.to_do.push(notice!(

@@ -19,8 +19,9 @@ use safelight_proto::id::NodeId;
 use safelight_proto::journal::Subject;
 use serde::{Deserialize, Serialize};
 
-use super::apply::{self, Taken};
+use super::apply;
 use super::folders::FormerFolder;
+use super::taken::Taken;
 use super::{KEY, Kept, TAKEN, TakeoverDoc, setup_moment, setup_of};
 use crate::withdrawn::change_document;
 
@@ -109,7 +110,7 @@ impl Worker for LateMoments {
 }
 
 /// Takes over the folders and settings of a set-up that arrived late, so that no folder of that studio stays unknown here.
-async fn apply_later_setup(library: &Library, studio: NodeId, all: &[History]) -> Result<(), Failure> {
+async fn apply_later_setup(library: &Arc<Library>, studio: NodeId, all: &[History]) -> Result<(), Failure> {
     let engine = &library.engine;
     let parts = setup_of(engine, all, studio, None).await?;
     let mut by_studio: BTreeMap<String, Taken> = engine.store.document(TAKEN);

@@ -8,14 +8,14 @@ use safelight_common::{Failure, Signal, timing, wall_millis};
 use safelight_engine::settings::list::{KEEP_LOCAL, SETTINGS, WORKING_FOLDER};
 use safelight_engine::settings::web;
 use safelight_engine::tasks::{Job, Next, Worker};
-use safelight_folders::history::{History, changes};
+use safelight_folders::history::changes;
 use safelight_folders::tree::Tree;
 use safelight_library::journal::{Log, PREDECESSORS, read_new};
 use safelight_library::store::with_store;
 use safelight_library::workers::restored;
 use safelight_library::{landing, naming, thinning, watches};
 use safelight_proto::id::NodeId;
-use safelight_proto::journal::{Item, Subject};
+use safelight_proto::journal::{Change, Item, Moment};
 use safelight_store::db::links::{Link, SentFile};
 use safelight_store::sealed::{AUTHORITY, Sealed};
 use safelight_store::{Store, StoreError};
@@ -182,18 +182,6 @@ impl Parts {
     }
 }
 
-/// The last set-up of each branch. A restored data folder that changes its set-up starts a new one. Blocks.
-pub(super) fn own_branches(store: &Store, me: NodeId) -> Result<Vec<Tree>, StoreError> {
-    let is_own_setup = |history: &History| history.studio == me && history.subject == Subject::Setup;
-    let mut setups = Vec::new();
-    for history in store.histories(is_own_setup, usize::MAX)? {
-        // An unreadable branch must not hide the others.
-        setups
-            .extend(history.tips_beside(&[]).into_iter().filter_map(|tip| store.tree(history.id, tip).ok()));
-    }
-    Ok(setups)
-}
-
 /// Writes the set-up into the journal whenever it has changed.
 pub struct SetupBackup {
     app: Arc<App>,
@@ -251,6 +239,11 @@ pub(crate) async fn write(app: &Arc<App>) -> Result<(), Failure> {
     if !app.engine.core.ask(|node| node.belongs()).await? {
         return Ok(());
     }
+    let is_journal_whole = read_new(&app.engine).await?;
+    let later = with_store(&app.engine, Store::later_setups).await?;
+    for moment in &later {
+        omissions::merge_later(&app.library, moment).await?;
+    }
     let store = Arc::clone(&app.engine.store);
     let me = app.engine.me;
     let roster = app.people.now().await.portable();
@@ -271,26 +264,34 @@ pub(crate) async fn write(app: &Arc<App>) -> Result<(), Failure> {
     let held = unreadable::keys(app);
     let is_sound = move |key: &[u8]| held.iter().all(|held| held.as_bytes() != key);
     let store = Arc::clone(&app.engine.store);
-    let is_journal_whole = read_new(&app.engine).await?;
     let (sender, mut outcome) = oneshot::channel();
+    let merged = later.clone();
     let decide = move |before: Tree| {
-        let compared = omissions::unknown(&store, me, &now).and_then(|unknown| {
-            Ok((unknown, recall_forgotten(&store, me, &before, &now, is_journal_whole, &is_sound)?))
-        });
-        // Otherwise the store changes, which triggers another round with the complete set-up.
-        let is_complete = matches!(&compared, Ok((unknown, false)) if unknown.is_empty());
-        let _ = sender.send(compared.map(|(unknown, _)| unknown));
-        if is_complete {
-            changes(before, now).into_iter().filter(|(key, _)| is_sound(key)).collect()
-        } else {
-            Vec::new()
+        let recalled = recall_forgotten(&store, me, &before, &now, is_journal_whole, &is_sound);
+        // Otherwise the store has changed, which triggers another round with the complete set-up.
+        let is_complete = matches!(recalled, Ok(false));
+        let _ = sender.send(recalled);
+        if !is_complete {
+            return Vec::new();
         }
+        let all = if merged.is_empty() { changes(before, now) } else { restated(before, &merged, now) };
+        all.into_iter().filter(|(key, _)| is_sound(key)).collect()
     };
     Log::SETUP.record(&app.engine, None, decide).await?;
-    for other in outcome.try_recv().unwrap_or(Ok(Vec::new()))? {
-        omissions::merge(app, other).await?;
+    let has_recalled = outcome.try_recv().unwrap_or(Ok(true))?;
+    if !has_recalled && !later.is_empty() {
+        with_store(&app.engine, move |store| store.mark_setups_known(&later)).await?;
     }
     Ok(())
+}
+
+/// Changes that give every key its `current` value. Other studios may have indexed the `later` moments in place of this store's own,
+/// so the differences from `before` are not enough.
+fn restated(before: Tree, later: &[Moment], current: Tree) -> Vec<Change> {
+    let later_keys = later.iter().flat_map(|moment| &moment.changes).map(|(key, _)| key.clone());
+    let mut all = BTreeMap::from_iter(before.into_keys().chain(later_keys).map(|key| (key, None)));
+    all.extend(current.into_iter().map(|(key, item)| (key, Some(item))));
+    all.into_iter().collect()
 }
 
 /// Copies into the store what the library's `recorded` set-up has and a restored data folder has forgotten, before `current`

@@ -1,10 +1,10 @@
 //! Finds the protected folders that a data folder has forgotten, because it was restored from a backup made before they were added.
 //!
 //! The library has this computer's latest set-up. A folder that is only there was either removed by the owner just now, or never
-//! known to this data folder. The store tells the two apart by the paths that it has seen. If the owner changes her folders before
-//! that set-up arrives, it is overwritten, so the histories of folders are searched, too.
+//! known to this data folder. The store tells the two apart by the paths that it has seen. A folder's history can reach the library
+//! without the set-up that names it, so the histories are searched, too.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use safelight_common::wall_millis;
@@ -19,7 +19,7 @@ use safelight_proto::journal::Subject;
 use safelight_store::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 
-use super::copy::{Parts, own_branches};
+use super::copy::Parts;
 use super::folders::{self, FormerFolder};
 use super::on_drive;
 use crate::withdrawn::change_document;
@@ -49,6 +49,7 @@ pub(super) fn remember(
     let mut paths = BTreeSet::from_iter(folders_in(store, current)?.into_iter().map(|folder| folder.path));
     let mut has_found = false;
     let mut known = folders_in(store, recorded)?;
+    known.extend(folders_in(store, &later_setup(store)?)?);
     // A history does not say which drive its folder is on, so a set-up that is still on its way goes first.
     if is_journal_whole {
         known.extend(known_only_by_history(store, me, since_ms)?);
@@ -68,6 +69,12 @@ fn folders_in(store: &Store, setup: &Tree) -> Result<Vec<FormerFolder>, StoreErr
     Ok(FormerFolder::in_setup(&Parts::open_only(store, setup, &keys)?))
 }
 
+/// The parts of the set-up that were changed since the backup. `recorded` lacks those that the owner has changed here again.
+fn later_setup(store: &Store) -> Result<Tree, StoreError> {
+    let changes = BTreeMap::from_iter(store.later_setups()?.into_iter().flat_map(|moment| moment.changes));
+    Ok(changes.into_iter().filter_map(|(key, item)| Some((key, item?))).collect())
+}
+
 /// The store keeps a folder's records when it is no longer protected, so it has them for every history that it has written.
 fn known_only_by_history(store: &Store, me: NodeId, since_ms: u64) -> Result<Vec<FormerFolder>, StoreError> {
     let is_candidate = |history: &History| {
@@ -81,18 +88,8 @@ fn known_only_by_history(store: &Store, me: NodeId, since_ms: u64) -> Result<Vec
     if histories.is_empty() {
         return Ok(Vec::new());
     }
-    // An abandoned branch of the set-up still says which drive each folder is on.
-    let mut described = Vec::new();
-    for setup in own_branches(store, me)? {
-        described.extend(folders_in(store, &setup)?);
-    }
     let folders = histories.into_iter().map(|history| {
         let path = String::from_utf8_lossy(&history.folder).into_owned();
-        if let Some(folder) =
-            described.iter().find(|folder| history_path(Path::new(&folder.path)) == history.folder)
-        {
-            return folder.clone();
-        }
         let shoot = (history.subject == Subject::Watched).then(|| label(Path::new(&path)));
         FormerFolder { path, shoot, shoot_per_folder: history.has_jobs, ..FormerFolder::default() }
     });

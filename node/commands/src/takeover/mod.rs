@@ -14,6 +14,7 @@ mod omissions;
 mod on_drive;
 pub(crate) mod others;
 pub(crate) mod returned;
+mod taken;
 pub(crate) mod unlisted;
 pub(crate) mod unsent;
 pub(crate) mod visiting;
@@ -41,9 +42,9 @@ use safelight_store::Store;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use self::apply::Taken;
 use self::bequests::{Passed, bequeath};
 use self::copy::Parts;
+use self::taken::Taken;
 use crate::accounts::People;
 use crate::action::Action;
 use crate::alerts::notifier::Notifier;
@@ -233,7 +234,8 @@ impl Takeover {
         if is_stolen {
             done.to_do.extend(access::after_theft(heir, &parts).await?);
         } else {
-            apply::thinning(heir.library, &parts, &mut taken, done).await?;
+            // A thief's choice of what to thin out is not taken over.
+            omissions::take_thinning(heir.library, &parts, &mut taken, done).await?;
             apply::alerts(heir, &parts, is_recorded.then_some(&mut taken), done).await;
             access::take(heir, parts, withdrawn, done).await?;
         }

@@ -166,6 +166,7 @@ fn status() {
         rule: "3-2-1".into(),
         verdict: Verdict::CatchingUp,
         not_backed_up_elsewhere: Vec::new(),
+        excluded: Vec::new(),
         not_backed_up: Default::default(),
         shoots: vec![shoot().into()],
         nodes: vec![node()],

@@ -159,6 +159,9 @@ async fn read_pages(engine: &Arc<Engine>, rolls: Vec<(Roll, NodeId)>) -> Result<
                 .map(|list| Page::decode(&list.journal))
             {
                 Ok(Ok(page)) if page.studio == author => {
+                    if author == worker.me {
+                        store.note_later_setups(&page)?;
+                    }
                     if !roll.joins.is_empty() {
                         store.move_moments(roll.roll, &page)?;
                     }
@@ -268,6 +271,11 @@ pub(crate) async fn write(
     engine.home.take_photos()?;
     let id = if history.subject == Subject::Setup { SETUP_SHOOT } else { HISTORY_SHOOT };
     let (shoot, mut before) = (journal_shoot(engine, id).await?, last_moment(engine, history).await?);
+    if history.subject == Subject::Setup {
+        // Another task may read a page before it is indexed below, and must not take it for one that a restore has forgotten.
+        let own = moments.clone();
+        with_store(engine, move |store| store.mark_setups_known(&own)).await?;
+    }
     for moment in moments {
         let time_ms = moment.time_ms;
         let mut page = Page { studio: engine.me, moments: before.into_iter().chain([moment]).collect() };

@@ -72,6 +72,7 @@ pub(super) fn page(document: &StatusDoc) -> String {
     text.push_str(&drill::alarms(document));
     document.warnings.iter().for_each(|warning| text.push_str(&format!("- {}\n", plain(warning))));
     text.extend(StatusDoc::without_originals(document.shoots.iter()).map(|files| format!("- {files}\n")));
+    text.extend(document.exclusions().map(|patterns| format!("- {patterns}\n")));
     text.extend(backlog::left_out(&document.not_backed_up));
     if document.trust_declared {
         text += "- This is a demonstration: places and drives are taken as declared, and prove nothing\n";

@@ -43,6 +43,13 @@ impl Store {
         self.read_journal(|read| collect(&read.open_table(PAGES)?, |roll, ()| Ok(RollId(*roll))))
     }
 
+    /// The time of a moment, if it is indexed.
+    pub(super) fn indexed_time(&self, history: HistoryId, moment: u64) -> Result<Option<u64>> {
+        self.read_journal(|read| {
+            Ok(read.open_table(MOMENTS)?.get((&history.0, moment))?.map(|row| row.value().0))
+        })
+    }
+
     /// Adds pages, durably. They may come in any order.
     pub fn index_pages(&self, pages: &[(RollId, Option<Page>)]) -> Result<()> {
         self.db.write(|write| {

@@ -10,6 +10,7 @@ pub(crate) mod identity;
 pub mod jobs;
 mod journal;
 pub mod landing;
+mod later_setups;
 pub mod links;
 mod objects;
 mod rows;

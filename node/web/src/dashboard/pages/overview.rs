@@ -47,6 +47,7 @@ pub async fn overview(page: Page) -> Shown {
                 p { (about) }
                 @for reliance in glance.status.relies_on.iter().filter(|_| !page.is_vault()).take(MAX_NAMED) { small { (reliance.sentence()) } }
                 @if let Some(files) = StatusDoc::without_originals(glance.shoots.iter().map(|shoot| &shoot.doc)) { small { (files) } }
+                @if let Some(patterns) = glance.status.exclusions() { small { (patterns) } }
                 (line::resume(&page, &glance.status))
                 @if latest.is_empty() && !page.is_vault() && page.visitor.role >= Role::Assistant {
                     a.button.main href="/add" { "Add photos" }
