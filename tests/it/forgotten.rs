@@ -1,4 +1,4 @@
-//! A data folder that is restored from a backup has forgotten the drives that were added since.
+//! A data folder that is restored from a backup has forgotten the drives that were added since, and what was not backed up.
 
 use std::path::{Path, PathBuf};
 
@@ -18,10 +18,15 @@ pub fn back_up_data_folder(cluster: &mut Cluster) {
 }
 
 /// The studio must be stopped.
-pub fn restore_data_folder(cluster: &mut Cluster) {
+pub fn put_back_data_folder(cluster: &mut Cluster) {
     fs::remove_dir_all(cluster.home("studio")).expect("gone");
     copy_all(&cluster.place("image"), &cluster.home("studio"));
     cluster.start("studio");
+}
+
+/// Also connects the studio to the friend.
+pub fn restore_data_folder(cluster: &mut Cluster) {
+    put_back_data_folder(cluster);
     cluster.introduce("studio", "friend");
 }
 
@@ -109,4 +114,31 @@ fn a_forgotten_drive_is_found_when_it_is_plugged_in_but_not_in_a_bin() {
     fs::rename("/mnt/USB/.Trashes/Safelight", "/mnt/USB/Safelight").expect("put back");
     fs::remove_dir("/mnt/USB/.Trashes").expect("empty");
     until_drive_is_back(&cluster, &files);
+}
+
+#[cfg(unix)]
+#[test]
+fn an_unfinished_ingest_is_named_again_until_the_card_is_in() {
+    use crate::support::folders::not_backed_up;
+    use crate::support::moments::studio_and_friend;
+    use crate::support::photos::one;
+
+    let (mut cluster, _) = studio_and_friend();
+    back_up_data_folder(&mut cluster);
+    cluster.introduce("studio", "friend");
+    let card = cluster.place("card");
+    one(&card, "A.CR3", 780, 20_000);
+    std::os::unix::fs::symlink("elsewhere", card.join("B.CR3")).expect("a link");
+    cluster.ask("studio", &words!["ingest", card, "--shoot", "Smith"]).exit(3);
+    // The set-up is written within a second or two, and its record reaches the friend at once.
+    std::thread::sleep(std::time::Duration::from_secs(5));
+    until_friend_is_safe(&cluster);
+    cluster.stop("studio");
+    restore_data_folder(&mut cluster);
+
+    cluster.until("studio", "the file is named", |status| not_backed_up(status) == ["B.CR3"]);
+    fs::remove_file(card.join("B.CR3")).expect("removed");
+    one(&card, "B.CR3", 781, 20_000);
+    cluster.ingest("studio", &card, "Smith");
+    cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
 }

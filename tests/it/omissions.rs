@@ -2,13 +2,12 @@
 
 use std::path::PathBuf;
 
-use crate::forgotten::back_up_data_folder;
+use crate::forgotten::{back_up_data_folder, put_back_data_folder};
 use crate::support::cluster::shoot_of;
-use crate::support::disk::copy_all;
 use crate::support::folders::{text, until_files};
 use crate::support::moments::{fire, studio_and_friend, until_friend_has_all};
 use crate::support::photos::one;
-use crate::support::{Cluster, column, eventually, fs};
+use crate::support::{Cluster, column, eventually};
 use crate::words;
 
 /// A studio that watches a folder with one photo, leaves out two kinds of files, and thins out old versions.
@@ -53,9 +52,7 @@ fn restore_after_omitting_less(meanwhile: impl FnOnce(&Cluster)) {
     cluster.stop("studio");
     cluster.stop("friend");
     one(&jobs, "B.NEF", 771, 20_000);
-    fs::remove_dir_all(cluster.home("studio")).expect("gone");
-    copy_all(&cluster.place("image"), &cluster.home("studio"));
-    cluster.start("studio");
+    put_back_data_folder(&mut cluster);
     meanwhile(&cluster);
     cluster.start("friend");
     cluster.introduce("studio", "friend");

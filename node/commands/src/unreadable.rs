@@ -16,7 +16,7 @@ use safelight_library::store::with_store;
 use safelight_library::thinning::{self, Chosen};
 use safelight_library::watches::{self, WatchSettings};
 use safelight_library::workers::restored;
-use safelight_library::{Library, landing, naming};
+use safelight_library::{Library, backlog_copy, landing, naming};
 
 use crate::accounts;
 use crate::app::App;
@@ -24,7 +24,7 @@ use crate::links::recall::{self, Recall};
 use crate::withdrawn::{self, Withdrawn};
 
 /// Notes that are made again, or only shown for a while. The log tells of them.
-const DISPOSABLE: [&str; 14] = [
+const DISPOSABLE: [&str; 15] = [
     "last-recovery",
     "arrivals",
     "deleted-doubles",
@@ -38,6 +38,7 @@ const DISPOSABLE: [&str; 14] = [
     "folders-in-setup",
     "unlisted-guests",
     restored::LAST_LEFT_EARLY,
+    backlog_copy::KEY,
     web::WELCOME,
 ];
 

@@ -29,6 +29,8 @@ pub(crate) const UNSCANNED: &str = "folder-unscanned";
 
 /// By path.
 pub type Gaps = BTreeMap<String, Gap>;
+/// A gap with its inlet and path.
+pub(crate) type Row = (Inlet, String, Gap);
 
 pub struct Backlog {
     /// Raised when a gap has come, changed or gone.
@@ -154,6 +156,23 @@ impl Backlog {
         gaps.filter(|gap| gap.reason.code() == code).filter_map(|gap| gap.mark).max()
     }
 
+    /// The first `most` wanted gaps that the owner has not left out, and the number of files in the rest.
+    pub(crate) fn first_open(
+        &self,
+        most: usize,
+        is_wanted: impl Fn(&Inlet, &Gap) -> bool,
+    ) -> (Vec<Row>, u64) {
+        let state = self.state.lock();
+        let all = state
+            .inlets
+            .iter()
+            .flat_map(|(inlet, gaps)| gaps.iter().map(move |(path, gap)| (inlet, path, gap)));
+        let mut open = all.filter(|(inlet, _, gap)| !gap.is_left_out && is_wanted(inlet, gap));
+        let first =
+            open.by_ref().take(most).map(|(inlet, path, gap)| (inlet.clone(), path.clone(), gap.clone()));
+        (first.collect(), open.map(|(.., gap)| gap.files).sum())
+    }
+
     /// The inlets that have gaps, sorted.
     pub fn inlets(&self) -> Vec<Inlet> {
         self.state.lock().inlets.keys().cloned().collect()
@@ -191,10 +210,28 @@ impl Backlog {
 
     /// Replaces the gaps of these inlets. They count at once, also where a full disk keeps them from being written.
     pub async fn report(self: &Arc<Self>, news: Vec<(Inlet, Gaps)>) {
+        self.change(|state| news.into_iter().for_each(|(inlet, gaps)| state.replace(inlet, gaps))).await;
+    }
+
+    /// Adds these gaps, except where one is open at the same place.
+    pub(crate) async fn reopen(self: &Arc<Self>, rows: Vec<Row>) {
+        self.change(|state| {
+            for (inlet, path, gap) in rows {
+                let mut gaps = state.inlets.get(&inlet).cloned().unwrap_or_default();
+                if gaps.get(&path).is_none_or(|own| own.is_left_out) {
+                    gaps.insert(path, gap);
+                    state.replace(inlet, gaps);
+                }
+            }
+        })
+        .await;
+    }
+
+    async fn change(self: &Arc<Self>, change: impl FnOnce(&mut State)) {
         {
             let mut state = self.state.lock();
             let before = state.version;
-            news.into_iter().for_each(|(inlet, gaps)| state.replace(inlet, gaps));
+            change(&mut state);
             if state.version != before {
                 self.changed.raise();
             }

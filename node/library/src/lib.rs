@@ -13,6 +13,7 @@
 
 pub mod archive;
 pub mod backlog;
+pub mod backlog_copy;
 pub mod browse;
 pub mod cache;
 mod camera_folders;

@@ -13,7 +13,7 @@ use safelight_folders::tree::Tree;
 use safelight_library::journal::{Log, PREDECESSORS, read_new};
 use safelight_library::store::with_store;
 use safelight_library::workers::restored;
-use safelight_library::{landing, naming, thinning, watches};
+use safelight_library::{backlog_copy, landing, naming, thinning, watches};
 use safelight_proto::id::NodeId;
 use safelight_proto::journal::{Change, Item, Moment};
 use safelight_store::db::links::{Link, SentFile};
@@ -27,7 +27,7 @@ use zeroize::Zeroizing;
 use super::folders::{self, FormerFolder};
 use super::handover::{self, Handover};
 use super::on_drive::{self, OnDrive};
-use super::{forgotten, omissions, unsent};
+use super::{forgotten, unsent};
 use crate::accounts::Roster;
 use crate::alerts::ways::Way;
 use crate::app::App;
@@ -42,7 +42,7 @@ pub const CERTIFICATE_AUTHORITY: &str = "certificate authority";
 pub const LINK: &str = "link ";
 pub const LINK_FILES: &str = "files of link ";
 /// Documents among the settings that belong to the set-up.
-const DOCUMENTS: [&str; 9] = [
+const DOCUMENTS: [&str; 10] = [
     naming::KEY,
     watches::KEY,
     landing::folders::KEY,
@@ -52,6 +52,7 @@ const DOCUMENTS: [&str; 9] = [
     withdrawn::KEY,
     recall::KEY,
     restored::LAST_LEFT_EARLY,
+    backlog_copy::KEY,
 ];
 
 /// Each change costs a page of the journal, so those within this time share one.
@@ -216,7 +217,7 @@ impl Worker for SetupBackup {
         unsent::account(app, is_written).await;
         // This is reported at once, and not only when it lasts.
         *app.setup_problem.lock() = problem;
-        Ok(Next::unless(is_written))
+        Ok(Next::unless(is_written && with_store(&app.engine, Store::later_setups).await?.is_empty()))
     }
 
     fn pause(cost: Duration) -> Duration {
@@ -240,10 +241,10 @@ pub(crate) async fn write(app: &Arc<App>) -> Result<(), Failure> {
         return Ok(());
     }
     let is_journal_whole = read_new(&app.engine).await?;
-    let later = with_store(&app.engine, Store::later_setups).await?;
-    for moment in &later {
-        omissions::merge_later(&app.library, moment).await?;
-    }
+    // While pages are missing, the last of these may be outdated. The verdict is not safe until they have arrived.
+    let later =
+        if is_journal_whole { with_store(&app.engine, Store::later_setups).await? } else { Vec::new() };
+    forgotten::merge(&app.library, &later).await?;
     let store = Arc::clone(&app.engine.store);
     let me = app.engine.me;
     let roster = app.people.now().await.portable();

@@ -19,6 +19,7 @@ use safelight_common::{Failure, Signal, blocking};
 use safelight_engine::tasks::{Job, Next, Tasks, Worker};
 use safelight_platform::memory;
 
+use crate::backlog_copy::BacklogCopier;
 use crate::checkout::folder::Folder;
 use crate::context::Library;
 use crate::drill::schedule;
@@ -48,6 +49,7 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
         tasks.start(index::Indexer::new(engine));
         tasks.start(journal::JournalReader::new(engine));
         tasks.start(restored::RestoreCheck(Arc::clone(library)));
+        tasks.start(BacklogCopier::new(library));
         tasks.start(publish::Publisher(Arc::clone(library)));
         tasks.start(schedule::Drills::new(engine));
         tasks.start(crate::originals::check::Checker(Arc::clone(library)));
