@@ -194,8 +194,14 @@ fn leaving_out_the_work_on_a_drive_does_not_cover_its_next_card() {
 #[test]
 fn a_drive_that_was_lent_comes_back_with_unknown_work() {
     let (cluster, drive) = back_from_the_road();
-    let retired = cluster.ask("studio", &words!["volume", "retire", drive]).done();
-    assert!(has_drive(&retired, "leaving"), "{retired}");
+    // Takes the set-up, so that only the unknown work keeps the first drive.
+    let spare = cluster.place("spare");
+    fs::create_dir(&spare).expect("a folder");
+    cluster.ask("studio", &words!["volume", "add", format!("{},media=hdd", spare.display())]).done();
+    cluster.ask("studio", &words!["volume", "retire", drive]).done();
+    std::thread::sleep(std::time::Duration::from_secs(3));
+    let status = cluster.status("studio");
+    assert!(has_drive(&status, "leaving"), "{status}");
 
     cluster.ask("studio", &words!["watch", "leave-out"]).done();
     cluster.until("studio", "the drive can go", |status| has_drive(status, "retired"));

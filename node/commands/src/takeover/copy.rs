@@ -212,12 +212,13 @@ impl Worker for SetupBackup {
         if app.engine.home.is_full() {
             return Ok(Next::soon());
         }
-        let problem = write(app).await.err().map(|failure| failure.message);
-        let is_written = problem.is_none();
-        unsent::account(app, is_written).await;
+        let written = write(app).await;
+        let is_done = matches!(written, Ok(true));
+        let problem = written.err().map(|failure| failure.message);
+        unsent::account(app, problem.is_none()).await;
         // This is reported at once, and not only when it lasts.
         *app.setup_problem.lock() = problem;
-        Ok(Next::unless(is_written && with_store(&app.engine, Store::later_setups).await?.is_empty()))
+        Ok(Next::unless(is_done && with_store(&app.engine, Store::later_setups).await?.is_empty()))
     }
 
     fn pause(cost: Duration) -> Duration {
@@ -236,9 +237,10 @@ async fn upgrade_links(app: &App) {
     }
 }
 
-pub(crate) async fn write(app: &Arc<App>) -> Result<(), Failure> {
+/// Returns `false` if only the copy of the backlog has changed, and cannot be stored now.
+pub(crate) async fn write(app: &Arc<App>) -> Result<bool, Failure> {
     if !app.engine.core.ask(|node| node.belongs()).await? {
-        return Ok(());
+        return Ok(true);
     }
     let is_journal_whole = read_new(&app.engine).await?;
     // While pages are missing, the last of these may be outdated. The verdict is not safe until they have arrived.
@@ -269,21 +271,28 @@ pub(crate) async fn write(app: &Arc<App>) -> Result<(), Failure> {
     let merged = later.clone();
     let decide = move |before: Tree| {
         let recalled = recall_forgotten(&store, me, &before, &now, is_journal_whole, &is_sound);
-        // Otherwise the store has changed, which triggers another round with the complete set-up.
-        let is_complete = matches!(recalled, Ok(false));
-        let _ = sender.send(recalled);
-        if !is_complete {
-            return Vec::new();
-        }
-        let all = if merged.is_empty() { changes(before, now) } else { restated(before, &merged, now) };
-        all.into_iter().filter(|(key, _)| is_sound(key)).collect()
+        let mut all = match recalled {
+            Ok(false) if merged.is_empty() => changes(before, now),
+            Ok(false) => restated(before, &merged, now),
+            // If the store has changed, that triggers another round with the complete set-up.
+            _ => Vec::new(),
+        };
+        all.retain(|(key, _)| is_sound(key));
+        let is_only_backlog = matches!(&all[..], [(key, _)] if key == backlog_copy::KEY.as_bytes());
+        let _ = sender.send((recalled, is_only_backlog));
+        all
     };
-    Log::SETUP.record(&app.engine, None, decide).await?;
-    let has_recalled = outcome.try_recv().unwrap_or(Ok(true))?;
-    if !has_recalled && !later.is_empty() {
+    let written = Log::SETUP.record(&app.engine, None, decide).await;
+    let (recalled, is_only_backlog) = outcome.try_recv().unwrap_or((Ok(true), false));
+    // The backlog counts in the verdict by itself. A computer whose drives are full or leaving must be able to clear it.
+    if written.is_err() && is_only_backlog {
+        return Ok(false);
+    }
+    written?;
+    if !recalled? && !later.is_empty() {
         with_store(&app.engine, move |store| store.mark_setups_known(&later)).await?;
     }
-    Ok(())
+    Ok(true)
 }
 
 /// Changes that give every key its `current` value. Other studios may have indexed the `later` moments in place of this store's own,
