@@ -172,3 +172,21 @@ fn an_upload_that_cannot_be_stored_is_named() {
     until_files(&cluster, "Phone", 1);
     until_named(&cluster, &[]);
 }
+
+#[test]
+fn a_job_that_is_moved_away_with_waiting_files_while_safelight_is_off_is_named() {
+    let (mut cluster, [_, job]) = studio();
+    // A file that keeps changing waits for as long as the test needs.
+    cluster.until("studio", "the file waits", |status| {
+        write(&job, "Young/a.jpg", format!("{:?}", SystemTime::now()).as_bytes());
+        not_backed_up(status) == ["a.jpg"]
+    });
+    cluster.kill("studio");
+    let elsewhere = cluster.place("Young");
+    fs::rename(job.join("Young"), &elsewhere).expect("moved");
+    cluster.start("studio");
+    until_named(&cluster, &["Young"]);
+
+    cluster.ask("studio", &words!["watch", "add", elsewhere]).done();
+    until_named(&cluster, &[]);
+}

@@ -13,6 +13,7 @@ use safelight_proto::id::Hash;
 use safelight_proto::journal::{Change, FileItem, Item, Presence};
 use serde::{Deserialize, Serialize};
 
+use super::backlog::Sample;
 use super::journal::item;
 use super::{Result, Store, StoreError, collect, optional};
 
@@ -63,6 +64,9 @@ pub struct FolderState {
     /// The mount points inside the folder below which some of those files lie.
     #[serde(default)]
     pub pending_mounts: Vec<Vec<u8>>,
+    /// One waiting file of each subfolder, with its whole path.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pending_samples: Vec<Sample>,
     /// Its own drive, or one that replaces that, was last seen without it. Unplugging that drive does not bring it back.
     #[serde(default)]
     pub is_deleted: bool,
@@ -279,6 +283,7 @@ impl Store {
             pin_ms: None,
             pending_files: 0,
             pending_mounts: Vec::new(),
+            pending_samples: Vec::new(),
             is_deleted: false,
             is_outdated: false,
             inner_drives: Vec::new(),

@@ -171,6 +171,7 @@ impl Watcher {
         let displaced = other_drives::report_displaced(&self.folder).await;
         course.notes.extend(self.remarks(drive, scan, displaced).await);
         // Pending files are written down before they are shown, and struck off only after their gaps are written.
+        self.keep_samples(drive).await;
         let waiting = course.tally.waiting;
         if waiting > 0 {
             self.keep_pending(waiting).await;

@@ -10,7 +10,7 @@ use std::ops::ControlFlow;
 use safelight_common::{Failure, Notice, wall_millis};
 use safelight_folders::disk::Stat;
 use safelight_folders::scan::{Scan, is_work};
-use safelight_folders::tree::{Path, ancestors, is_within, last_name, package, parent, path_of};
+use safelight_folders::tree::{Edits, Path, ancestors, is_within, last_name, package, parent, path_of};
 use safelight_store::db::backlog::{Gap, Inlet, Sample};
 
 use super::watcher::Watcher;
@@ -35,7 +35,8 @@ type Departures = BTreeMap<Path, Vec<Sample>>;
 impl Watcher {
     /// Reports the pending files that left with their folder. Call it before `settling` forgets them.
     pub async fn report_departures(&self, drive: &Drive, scan: &Scan) -> Result<(), Failure> {
-        let vanished = self.vanished_work(drive, scan);
+        let kept = self.folder.with(|folder| Ok(folder.state()?.pending_samples)).await?;
+        let vanished = self.vanished_work(drive, scan, kept);
         if vanished.is_empty() {
             return Ok(());
         }
@@ -66,12 +67,59 @@ impl Watcher {
         Ok(())
     }
 
-    /// The pending photos, sidecars and catalogs that `scan` no longer has, and that were not moved within the folder.
-    fn vanished_work(&self, drive: &Drive, scan: &Scan) -> Vec<(Path, Stat)> {
+    /// The pending photos, sidecars and catalogs that the library has no copy of, with their whole paths.
+    fn unstored_work(&self, drive: &Drive, is_wanted: impl Fn(&[u8]) -> bool) -> Vec<Sample> {
         let pending = self.settling.0.iter().filter_map(|(path, pending)| Some((path, pending.stat?)));
-        let mut vanished = Vec::from_iter(pending.filter(|(path, stat)| {
-            !scan.found.contains_key(*path) && stat.bytes > 0 && is_work(path) && !scan.is_unseen(path)
-        }));
+        let mut work =
+            Vec::from_iter(pending.filter(|(path, stat)| is_wanted(path) && stat.bytes > 0 && is_work(path)));
+        if work.is_empty() {
+            return Vec::new();
+        }
+        let gaps = self.folder.library.backlog.gaps(&self.folder.inlet());
+        let held = self.folder.shared.held.lock().clone();
+        work.retain(|(path, _)| {
+            let is_left_out =
+                gaps.get(&drive.at(path).display().to_string()).is_some_and(|gap| gap.is_left_out);
+            let has_copy = self.gathered.of(path).is_some()
+                || self.settling.reading(path).is_some_and(|read| read.is_stored || read.is_known);
+            !(is_left_out || has_copy || held.contains(*path))
+        });
+        let sample = |(path, stat): (&Path, Stat)| Sample {
+            path: path.clone(),
+            bytes: stat.bytes,
+            modified_ns: stat.modified_ns,
+        };
+        work.into_iter().map(sample).collect()
+    }
+
+    /// Persists one pending file of each subfolder, so that a departure is also noticed if it happens while Safelight is off.
+    pub async fn keep_samples(&self, drive: &Drive) {
+        // Files are stored in the order of their paths, so the last one of a subfolder stays pending longest.
+        let work = self.unstored_work(drive, |_| true);
+        let by_folder = BTreeMap::from_iter(work.iter().map(|sample| (parent(&sample.path), sample)));
+        let samples = Vec::from_iter(by_folder.into_values().rev().take(MAX_DEPARTURES).cloned());
+        let written = self.folder.with(move |folder| {
+            let before = folder.state()?.pending_samples;
+            if before.iter().map(|sample| &sample.path).ne(samples.iter().map(|sample| &sample.path)) {
+                folder.store().change_folder(folder.id, &Edits::new(), |state| {
+                    state.pending_samples.clone_from(&samples)
+                })?;
+            }
+            Ok(())
+        });
+        if let Err(failure) = written.await {
+            tracing::debug!(%failure, "samples of a folder's pending files are written with its next scan");
+        }
+    }
+
+    /// The unstored work that `scan` no longer has, and that was not moved within the folder. `kept` are the persisted samples.
+    fn vanished_work(&self, drive: &Drive, scan: &Scan, kept: Vec<Sample>) -> Vec<Sample> {
+        let is_gone = |path: &[u8]| !scan.found.contains_key(path) && !scan.is_unseen(path);
+        let mut vanished = self.unstored_work(drive, is_gone);
+        vanished.extend(
+            kept.into_iter()
+                .filter(|sample| is_gone(&sample.path) && !self.settling.0.contains_key(&sample.path)),
+        );
         if vanished.is_empty() {
             return Vec::new();
         }
@@ -79,16 +127,8 @@ impl Watcher {
         let arrived = scan.changed.iter().filter(|path| !self.settling.0.contains_key(*path));
         let arrived = arrived.filter(|path| scan.stat(path).is_some());
         let arrived = BTreeSet::from_iter(arrived.map(|path| last_name(path)));
-        let gaps = self.folder.library.backlog.gaps(&self.folder.inlet());
-        let held = self.folder.shared.held.lock().clone();
-        vanished.retain(|(path, _)| {
-            let is_left_out =
-                gaps.get(&drive.at(path).display().to_string()).is_some_and(|gap| gap.is_left_out);
-            let has_copy = self.gathered.of(path).is_some()
-                || self.settling.reading(path).is_some_and(|read| read.is_stored || read.is_known);
-            !(arrived.contains(last_name(path)) || is_left_out || has_copy || held.contains(*path))
-        });
-        vanished.into_iter().map(|(path, stat)| (path.clone(), stat)).collect()
+        vanished.retain(|sample| !arrived.contains(last_name(&sample.path)));
+        vanished
     }
 
     /// The old paths of the files that have just turned up elsewhere in this folder, with their name and length.
@@ -145,10 +185,10 @@ fn is_later(sample: &Sample, path: &std::path::Path, stat: &Stat) -> bool {
 }
 
 /// Groups files by the outermost folder that went with them, and drops those whose folder is still there. Blocks.
-fn by_gone_folder(drive: &Drive, vanished: Vec<(Path, Stat)>) -> Departures {
+fn by_gone_folder(drive: &Drive, vanished: Vec<Sample>) -> Departures {
     let mut is_gone = BTreeMap::new();
     let mut departures = Departures::new();
-    for (path, stat) in &vanished {
+    for Sample { path, bytes, modified_ns } in &vanished {
         let top = ancestors(path).rev().find(|folder| {
             *is_gone.entry(*folder).or_insert_with(|| {
                 drive.at(folder).symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound)
@@ -159,7 +199,7 @@ fn by_gone_folder(drive: &Drive, vanished: Vec<(Path, Stat)>) -> Departures {
             continue;
         };
         let from_top = path[parent(top).len()..].strip_prefix(b"/").unwrap_or(path);
-        let sample = Sample { path: from_top.to_vec(), bytes: stat.bytes, modified_ns: stat.modified_ns };
+        let sample = Sample { path: from_top.to_vec(), bytes: *bytes, modified_ns: *modified_ns };
         departures.entry(top.to_vec()).or_default().push(sample);
     }
     departures
