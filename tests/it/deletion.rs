@@ -287,42 +287,6 @@ fn the_brake_of_every_holder_stops_a_mass_and_each_owner_releases_his_own() {
 }
 
 #[test]
-fn an_import_out_of_touch_undoes_no_delete_and_one_on_purpose_does() {
-    let mut cluster = Cluster::easily_safe();
-    let card = cluster.place("card");
-    ["kept.jpg", "withdrawn.jpg"]
-        .iter()
-        .for_each(|name| crate::support::photos::write(&card, name, name.as_bytes()));
-    cluster.ingest("studio", &card, "Smith");
-    cluster.join_studio("laptop", &["ssd"]);
-    cluster.start("laptop");
-    let until_listed = |cluster: &Cluster, wanted: &[&str]| {
-        cluster.until("laptop", "these files are listed", |_| {
-            let listed = cluster.ask("laptop", &words!["files", "Smith"]);
-            listed.code == Some(0) && crate::support::column(&listed.json()["files"], "path") == wanted
-        });
-    };
-    until_listed(&cluster, &["kept.jpg", "withdrawn.jpg"]);
-    cluster.stop("laptop");
-    cluster.ask("studio", &words!["delete", "Smith", "withdrawn.jpg"]).done();
-    cluster.stop("studio");
-    cluster.start("laptop");
-    assert_eq!(cluster.ingest("laptop", &card, "Smith")["files_new"], 2);
-    cluster.start("studio");
-    cluster.introduce("studio", "laptop");
-    until_listed(&cluster, &["kept.jpg"]);
-    let is_told = |node: &&str| crate::support::warns(&cluster.status(node), "1 deleted file of Smith");
-    assert!(["studio", "laptop"].iter().any(is_told));
-
-    cluster.ingest("laptop", &card, "Smith");
-    cluster.ask("laptop", &words!["delete", "Smith", "kept.jpg"]).done();
-    cluster.stop("laptop");
-    cluster.start("laptop");
-    cluster.until_online("laptop", 2);
-    until_listed(&cluster, &["withdrawn.jpg"]);
-}
-
-#[test]
 fn a_delete_names_the_earlier_versions_that_stay() {
     let cluster = Cluster::easily_safe();
     let card = cluster.place("card");

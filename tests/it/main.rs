@@ -48,6 +48,7 @@ mod hours;
 mod idle;
 mod inbox;
 mod ingest;
+mod ingested_again;
 mod leaving;
 mod levelling;
 mod lines;

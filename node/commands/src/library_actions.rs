@@ -12,7 +12,7 @@ use safelight_library::folders::export::{RestoreFolders, restore_folders};
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::error::IngestError;
 use safelight_library::ingest::preview::{IngestPreview, IngestPreviewDoc, preview_names};
-use safelight_library::ingest::{Ingest, ingest_undecided};
+use safelight_library::ingest::{Ingest, ingest};
 use safelight_library::naming::Rules;
 use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::{Restore, Selection, restore};
@@ -21,20 +21,13 @@ use crate::action::Action;
 use crate::app::App;
 use crate::recover::job::{Request, forget_result};
 use crate::status;
-use crate::trash::doubles;
 
 impl Action for Ingest {
     type Document = IngestDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<IngestDoc>, Failure> {
         self.options.explain(reporter);
-        let mut ingested = ingest_undecided(&app.library, self, reporter).await?;
-        if let Some(rolls) = ingested.protected_rolls()
-            && doubles::settle(app, rolls).await?
-        {
-            ingested.note_deleted_elsewhere();
-        }
-        ingested.conclude(&app.library).await
+        ingest(&app.library, self, reporter).await
     }
 }
 

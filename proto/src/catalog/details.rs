@@ -43,7 +43,7 @@ pub struct Details {
     pub is_edit: bool,
     /// The same for versions that were saved over each other. Nothing where nobody saw how the file came to be.
     pub line: Option<u64>,
-    /// Its shoot showed this very version already, as when the pieces of that were out of reach.
+    /// Its shoot showed this very version already, as when the pieces of that were out of reach. Not set for a file from a card.
     pub is_double: bool,
     pub flaws: Flaws,
     /// A photo or film that is empty, cut short or zeroed. Unlike the flaws, sound files do not have this.

@@ -1,4 +1,5 @@
-//! A studio that is out of touch stores files once more that their shoot has. A deletion that it had not heard of holds for those, too.
+//! A studio that is out of touch may store files from a folder once more, although their shoot has them. A deletion that it had
+//! not heard of holds for those doubles, too. Files from a card are never doubles.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -70,19 +71,6 @@ impl Worker for Doubles {
     fn pause(_cost: Duration) -> Duration {
         timing().batch
     }
-}
-
-/// Does not wait for the next round with the rolls that an ingest has just made. Whether files of them are deleted now.
-pub async fn settle(app: &Arc<App>, rolls: BTreeSet<RollId>) -> Result<bool, Failure> {
-    let engine = Arc::clone(&app.engine);
-    let mut own = app.engine.core.ask(move |node| candidates(node, &engine.names)).await?;
-    own.retain(|roll, _| rolls.contains(roll));
-    review(app, &own, &mut Candidates::new()).await?;
-    Ok(app
-        .engine
-        .core
-        .ask(move |node| own.keys().any(|roll| node.manifest().deletion(roll).is_some()))
-        .await?)
 }
 
 /// For `status`, in the week afterwards.

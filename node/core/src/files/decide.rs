@@ -211,7 +211,9 @@ impl Shelf {
                 None => self.add_file(arrival, name, id, None),
             };
             let counts = counts_of(&self.files[file], arrival, deciding);
-            let is_double = self.files[file].version(&arrival.hash).is_some_and(|same| !same.is_hidden);
+            let is_shown = self.files[file].version(&arrival.hash).is_some_and(|same| !same.is_hidden);
+            // A double follows the deletion of its original. A card may be formatted by then, so its files must stay.
+            let is_double = is_shown && !arrival.traits.is_from_card;
             self.alias(id, file);
             self.add_version(file, arrival, &counts);
             deciding.decided.insert(*at, Decision { file, counts, displaces, is_double });

@@ -49,17 +49,23 @@ impl Manifest {
 
     /// A record by which exactly these places are deleted, and that comes after all known ones.
     pub(super) fn trash_record(&self, roll: &Roll, deleted: BTreeSet<u32>) -> Trash {
+        self.keeping_record(roll, deleted, &BTreeSet::new())
+    }
+
+    /// Like [`Self::trash_record`], but counts one more undelete for the `kept` places. That outweighs a concurrent deletion of them.
+    pub(super) fn keeping_record(&self, roll: &Roll, deleted: BTreeSet<u32>, kept: &BTreeSet<u32>) -> Trash {
         let history = self
-            .undeletes(roll, &deleted)
+            .undeletes(roll, &deleted, kept)
             .map(|undeletes| TrashHistory { undeletes, borrowed: BTreeSet::new() });
         let all = deleted.len() as u64 >= roll.files;
         Trash { roll: roll.roll, all, hidden: if all { BTreeSet::new() } else { deleted }, history }
     }
 
     /// None if the counts do not fit a record.
-    fn undeletes(&self, roll: &Roll, deleted: &BTreeSet<u32>) -> Option<Vec<u8>> {
+    fn undeletes(&self, roll: &Roll, deleted: &BTreeSet<u32>, kept: &BTreeSet<u32>) -> Option<Vec<u8>> {
         let known: Vec<&Trash> = self.trash_records(&roll.roll).map(|(_, trash)| trash).collect();
-        let count = |place| (causal_length(&known, place) + u16::from(!deleted.contains(&place))) / 2;
+        let least = |place| (causal_length(&known, place) + u16::from(!deleted.contains(&place))) / 2;
+        let count = |place| least(place) + u16::from(kept.contains(&place));
         let mut counts: Vec<u8> =
             places(roll).map(|place| count(place).try_into().ok()).collect::<Option<_>>()?;
         counts.truncate(counts.iter().rposition(|count| *count > 0).map_or(0, |last| last + 1));

@@ -164,18 +164,34 @@ impl Manifest {
 
     /// Builds the records that undelete these files, in every roll that carries them as deleted.
     pub fn undeleting(&self, places: &BTreeMap<RollId, BTreeSet<u32>>) -> Vec<Trash> {
+        let record = |(id, places): (&RollId, &BTreeSet<u32>)| {
+            let roll = self.body(id)?;
+            let deleted = &self.deleted_so_far(roll) - places;
+            (self.said_deleted(roll) != deleted).then(|| self.trash_record(roll, deleted))
+        };
+        self.with_carriers(places).iter().filter_map(record).collect()
+    }
+
+    /// Builds the records that keep these files against deletions that are not known here yet. Files that are deleted stay so.
+    pub fn keeping(&self, places: &BTreeMap<RollId, BTreeSet<u32>>) -> Vec<Trash> {
+        let record = |(id, places): (&RollId, &BTreeSet<u32>)| {
+            let roll = self.body(id)?;
+            let deleted = self.deleted_so_far(roll);
+            let kept = places - &deleted;
+            (!kept.is_empty()).then(|| self.keeping_record(roll, deleted, &kept))
+        };
+        self.with_carriers(places).iter().filter_map(record).collect()
+    }
+
+    /// The places of these files in every roll that carries them.
+    fn with_carriers(&self, places: &BTreeMap<RollId, BTreeSet<u32>>) -> BTreeMap<RollId, BTreeSet<u32>> {
         let mut carried: BTreeMap<RollId, BTreeSet<u32>> = BTreeMap::new();
         for (roll, places) in places {
             for (carrier, place) in places.iter().flat_map(|place| self.carriers(roll, *place)) {
                 carried.entry(carrier).or_default().insert(place);
             }
         }
-        let record = |(id, places): (&RollId, &BTreeSet<u32>)| {
-            let roll = self.body(id)?;
-            let deleted = &self.deleted_so_far(roll) - places;
-            (self.said_deleted(roll) != deleted).then(|| self.trash_record(roll, deleted))
-        };
-        carried.iter().filter_map(record).collect()
+        carried
     }
 
     /// What a new record starts from, also before a due merge is published.

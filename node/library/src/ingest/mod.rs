@@ -85,7 +85,7 @@ use self::document::IngestDoc;
 use self::error::IngestError;
 use self::listed::Listed;
 use self::options::Options;
-pub use self::outcome::Ingested;
+use self::outcome::Ingested;
 use self::protect::{expect_card, protect};
 use self::survey::Source;
 use self::worker::Worker;
@@ -94,6 +94,7 @@ use crate::checkout::account::CopiedDoc;
 use crate::checkout::error::WorkingError;
 use crate::checkout::job::Part;
 use crate::context::Library;
+use crate::deletions::keep_files;
 use crate::lookup::twins::twins;
 use crate::moments;
 use crate::naming::Rules;
@@ -194,16 +195,6 @@ pub async fn ingest(
     ingest_except(library, request, BTreeSet::new(), reporter).await
 }
 
-/// Like [`ingest`], for a caller that has more evidence to add before the cards are decided.
-pub async fn ingest_undecided(
-    library: &Arc<Library>,
-    request: Ingest,
-    reporter: &Reporter,
-) -> Result<Ingested, Failure> {
-    let settings = settings_for(library, &request).await?;
-    store_and_wait(library, request, reporter, settings).await
-}
-
 /// Like [`ingest`], but skips the folders in `except`.
 pub async fn ingest_except(
     library: &Arc<Library>,
@@ -245,19 +236,10 @@ pub(crate) async fn ingest_files(
 
 async fn ingest_with(
     library: &Arc<Library>,
-    request: Ingest,
-    reporter: &Reporter,
-    settings: Settings,
-) -> Result<Outcome<IngestDoc>, Failure> {
-    store_and_wait(library, request, reporter, settings).await?.conclude(library).await
-}
-
-async fn store_and_wait(
-    library: &Arc<Library>,
     mut request: Ingest,
     reporter: &Reporter,
     settings: Settings,
-) -> Result<Ingested, Failure> {
+) -> Result<Outcome<IngestDoc>, Failure> {
     let is_card = !request.by_listing;
     request.options.is_card = is_card;
     let _busy = library.engine.scrubs.busy();
@@ -291,6 +273,7 @@ async fn store_and_wait(
     passed_over.into_values().for_each(|(roll, place)| files.add(roll, [place]));
     if is_card {
         rest_of_card::check(library, request.paths(), &mut taken, &mut files, reporter).await?;
+        keep_files(&library.engine, outcome::known_before(&taken, &files)).await?;
     }
     let stored = taken.new + taken.known > 0;
     let ids = ids_of(&library.engine, &shoot).await?;
@@ -327,7 +310,7 @@ async fn store_and_wait(
     {
         card.is_complete = false;
     }
-    Ok(Ingested { shoot: shoot.name, taken, card, is_card, working_copy, protection, has_lost_files: false })
+    Ingested { shoot: shoot.name, taken, card, is_card, working_copy, protection }.conclude(library).await
 }
 
 /// A shoot's name as it is kept, if a shoot may be called so.

@@ -17,17 +17,14 @@ use crate::checkout::account::CopiedDoc;
 use crate::context::Library;
 use crate::restore::document::FailedFileDoc;
 
-const DELETED_ELSEWHERE: &str = "some of these files were deleted on another computer, and are in the trash. To keep them, take them in again";
-
 /// An ingest that has stored its files and has waited for them. Its cards are not decided yet.
-pub struct Ingested {
+pub(super) struct Ingested {
     pub(super) shoot: String,
     pub(super) taken: Tally,
     pub(super) card: CardContents,
     pub(super) is_card: bool,
     pub(super) working_copy: Option<CopiedDoc>,
     pub(super) protection: Protection,
-    pub(super) has_lost_files: bool,
 }
 
 /// Resolves links, since protected folders are recorded without them.
@@ -46,25 +43,16 @@ pub(super) fn contents(taken: &Tally, places: Places, sources: Sources, is_card:
     }
 }
 
+/// Those of a card's `files` that lie in rolls of earlier ingests.
+pub(super) fn known_before(taken: &Tally, files: &Places) -> Places {
+    let written: BTreeSet<RollId> = taken.rolls.iter().filter_map(|roll| roll.id.parse().ok()).collect();
+    files.iter().filter(|(roll, _)| !written.contains(roll)).collect()
+}
+
 impl Ingested {
-    /// The rolls that this ingest wrote, if they are protected well enough for a card to be cleared.
-    pub fn protected_rolls(&self) -> Option<BTreeSet<RollId>> {
-        let rolls = self.taken.rolls.iter().filter_map(|roll| roll.id.parse().ok());
-        (self.is_card && self.protection.stored.may_format()).then(|| rolls.collect())
-    }
-
-    /// Notes that a deletion on another computer has reached some of the new files.
-    pub fn note_deleted_elsewhere(&mut self) {
-        self.has_lost_files = true;
-        self.card.is_complete = false;
-        for source in &mut self.taken.sources {
-            source.problem.get_or_insert_with(|| DELETED_ELSEWHERE.into());
-        }
-    }
-
     /// Asks whether each card, and all of them together, may be formatted.
-    pub async fn conclude(self, library: &Library) -> Result<Outcome<IngestDoc>, Failure> {
-        let Self { shoot, mut taken, card, is_card, working_copy, protection, has_lost_files } = self;
+    pub(super) async fn conclude(self, library: &Library) -> Result<Outcome<IngestDoc>, Failure> {
+        let Self { shoot, mut taken, card, is_card, working_copy, protection } = self;
         taken.suspects.retain(|suspect| !suspects::is_accepted(suspect.id, &library.backlog));
         let mut intakes: Vec<Intake> = taken
             .sources
@@ -89,7 +77,7 @@ impl Ingested {
         }
 
         let is_copied = working_copy.as_ref().is_none_or(|copy| copy.problem.is_none());
-        let is_done = taken.failed.is_empty() && protection.reached && is_copied && !has_lost_files;
+        let is_done = taken.failed.is_empty() && protection.reached && is_copied;
         let tally = taken.of_files();
         let damaged = taken.suspects.into_iter();
         let document = IngestDoc {

@@ -90,10 +90,12 @@ impl Writer<'_> {
         Ok(removals)
     }
 
-    /// Deleted rolls are excluded, because their records are dropped on purpose.
+    /// Rolls with deletions are excluded, because their records are dropped on purpose.
     fn is_own_live_roll(&self, record: &Record) -> bool {
-        record.author == self.id()
-            && matches!(&record.body, Body::Roll(roll) if self.manifest.deletion(&roll.roll).is_none())
+        let is_whole = |roll| {
+            self.manifest.deletion(roll).is_none_or(|said| !said.trash.all && said.trash.hidden.is_empty())
+        };
+        record.author == self.id() && matches!(&record.body, Body::Roll(roll) if is_whole(&roll.roll))
     }
 
     fn mark_affected(&mut self, record: &Record) {
