@@ -2,11 +2,12 @@
 
 use std::path::Path;
 
+use safelight_common::Timing;
 use serde_json::Value;
 
 use super::{laptop, protect};
 use crate::support::photos::one;
-use crate::support::{Cluster, column, warns};
+use crate::support::{Cluster, column, fs, warns};
 use crate::trees::Plugged;
 use crate::words;
 
@@ -337,4 +338,25 @@ fn a_drive_that_is_mounted_inside_a_folder_is_not_retired_with_its_originals() {
     assert!(!has_retired_drive(&cluster.status("studio")));
     cluster.ask("studio", &words!["watch", "remove", pictures]).done();
     cluster.until("studio", "it may go", has_retired_drive);
+}
+
+#[test]
+fn a_drive_that_is_added_right_after_another_was_pulled_out_replaces_it() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["usb"]);
+    cluster.ask("studio", &words!["rule", "set", "2-1-1"]).done();
+    cluster.join("friend", &["nas"]);
+    cluster.until_online("studio", 2);
+    one(&cluster.place("card"), "DCIM/A.CR3", 1, 30_000);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    cluster.until_safe("studio", "Smith");
+    // After this pause `status` checks the drives anew, and the next command would reuse that check.
+    std::thread::sleep(Timing::QUICK.drive_freshness);
+    cluster.status("studio");
+    fs::rename(cluster.volume("studio", "usb"), cluster.place("pulled out")).expect("moved");
+    let new = format!("{},media=usb", cluster.place("new drive").display());
+    cluster.ask("studio", &words!["volume", "add", new]).done();
+    cluster.until("studio", "nothing relies on the old drive", |status| {
+        status["verdict"] == "safe" && status["relies_on"].is_null()
+    });
 }

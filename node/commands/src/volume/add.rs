@@ -50,6 +50,8 @@ impl Action for VolumeAdd {
         let folder = arg.path.clone();
         let known = blocking(move || if folder.exists() { Marker::read(&folder) } else { Ok(None) }).await;
         check_name(&app.engine, &arg).await?;
+        // A drive that is missed only after this one was added would not be taken for replaced.
+        drives::check_presence(&app.engine).await;
         let id = match known.map_err(|error| failed(error.into()))? {
             Some(marker) if marker.library != app.engine.library_id => {
                 return Err(VolumeError::OtherLibrary { path: arg.path.display().to_string() }.into());

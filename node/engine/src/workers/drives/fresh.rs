@@ -117,7 +117,7 @@ fn refused(engine: &Engine, depth: Depth) -> BTreeSet<NodeId> {
 }
 
 /// Checks that this node's drives are there.
-pub(crate) async fn check_presence(engine: &Arc<Engine>) {
+pub async fn check_presence(engine: &Arc<Engine>) {
     own_drives(engine, Need::New(Depth::Presence), FULLY).await;
 }
 

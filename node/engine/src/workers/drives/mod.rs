@@ -39,8 +39,10 @@ use crate::driver::Stopped;
 use crate::tasks::{Job, Next, Tasks, Worker};
 
 pub use self::erased::{is_blank, recorded_device};
-pub use self::fresh::{asked_at, is_answering, recount, refresh, refresh_fully, unable_to_report};
-pub(crate) use self::fresh::{check_presence, depth_asked, report};
+pub use self::fresh::{
+    asked_at, check_presence, is_answering, recount, refresh, refresh_fully, unable_to_report,
+};
+pub(crate) use self::fresh::{depth_asked, report};
 pub use self::open::{Claim, eject, open, user_elsewhere};
 pub(crate) use self::tell::publish;
 
