@@ -6,6 +6,7 @@ use safelight_common::{Failure, timing, wall_millis};
 use safelight_core::safety::{Computer, History, Unstored};
 use safelight_engine::workers::drives::origin;
 use safelight_library::folders::alarm::Alarm;
+use safelight_library::journal::mending;
 use safelight_library::moments;
 use safelight_library::originals::evidence::Folders;
 use safelight_library::store::with_store;
@@ -38,7 +39,8 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
     let history_problem = library.watches.unwritten.lock().clone();
     let history = History {
         is_unwritable: history_problem.is_some(),
-        has_unwritten_changes: with_store(engine, Store::has_unpublished).await?,
+        has_unwritten_changes: mending::is_due_for_a_folder(engine).await?
+            || with_store(engine, Store::has_unpublished).await?,
         recent_pages: moments::recent_pages(engine).await?,
         overdue_before_ms: wall_millis().saturating_sub(timing().file_overdue.as_millis() as u64),
     };

@@ -7,6 +7,7 @@
 //! A page counts only if the studio that it names has signed its roll. Each page repeats the moment before its own, so the loss of
 //! one page costs no later moment.
 
+pub mod mending;
 pub mod names;
 pub mod unreadable;
 
@@ -17,7 +18,7 @@ use std::sync::Arc;
 use safelight_common::{Failure, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
-use safelight_folders::history::{History, changes, latest_at};
+use safelight_folders::history::History;
 use safelight_folders::tree::Tree;
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::{NodeId, RollId, ShootId};
@@ -308,49 +309,4 @@ async fn last_moment(engine: &Arc<Engine>, history: &History) -> Result<Option<M
 
 async fn journal_shoot(engine: &Arc<Engine>, id: ShootId) -> Result<Shoot, Failure> {
     Ok(Shoot { id, ..find_or_name(engine, SHOOT_NAME, &mut new_rng()?).await? })
-}
-
-/// Begins each of this computer's histories anew that has lost a page, from what the index has. A page is lost with its drives, or
-/// when somebody deletes it on an earlier release.
-pub async fn mend(engine: &Arc<Engine>) -> Result<(), Failure> {
-    let gone = engine.core.ask(|node| {
-        let joined = node.manifest().joined_away();
-        let rolls =
-            [HISTORY_SHOOT, SETUP_SHOOT].into_iter().flat_map(|shoot| node.manifest().rolls_of(shoot));
-        rolls
-            .filter(|roll| !joined.contains(&roll.roll))
-            .filter(|roll| node.manifest().is_trashed(roll) || node.is_beyond_repair(&roll.roll))
-            .map(|roll| roll.roll)
-            .collect::<BTreeSet<_>>()
-    });
-    let (gone, me) = (gone.await?, engine.me);
-    if gone.is_empty() {
-        return Ok(());
-    }
-    let _alone = WRITING.lock().await;
-    let own =
-        with_store(engine, move |store| store.histories(|history| history.studio == me, usize::MAX)).await?;
-    for history in &own {
-        let kin = own.iter().filter(|other| {
-            other.folder == history.folder
-                && (other.subject == history.subject || history.subject.is_folder())
-        });
-        let Some((&History { id, subject, .. }, last)) =
-            latest_at(kin, u64::MAX).filter(|(present, _)| present.id == history.id)
-        else {
-            continue;
-        };
-        if with_store(engine, move |store| store.pages_of(id, usize::MAX))
-            .await?
-            .iter()
-            .any(|roll| gone.contains(roll))
-        {
-            let tree = with_store(engine, move |store| store.tree(id, last.id)).await?;
-            let new = History::begin(me, subject, history.folder.clone(), time_after(history));
-            let new = History { follows: Some((id, last.id)), has_jobs: history.has_jobs, ..new };
-            let time_ms = if subject.is_folder() { wall_millis() } else { new.began_ms };
-            write(engine, &new, new.next(0, changes(Tree::new(), tree), time_ms, 0, PAGE_BYTES)).await?;
-        }
-    }
-    Ok(())
 }

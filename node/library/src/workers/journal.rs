@@ -7,7 +7,8 @@ use safelight_common::{Failure, Signal, timing};
 use safelight_engine::Engine;
 use safelight_engine::tasks::{Job, Next, Worker};
 
-use crate::journal::{mend, read_new};
+use crate::journal::mending::mend;
+use crate::journal::read_new;
 
 /// The pause after a run is so many times as long as the run.
 const PAUSE_FACTOR: u32 = 20;
