@@ -98,7 +98,12 @@ impl CardVerdict {
     }
 
     fn causes_besides_originals(&self) -> impl Iterator<Item = Cause> {
-        self.causes().filter(|cause| rule_of_unchecked_originals(*cause).is_none())
+        self.causes().filter(|cause| !matches!(cause, Cause::OriginalsUnchecked(_)))
+    }
+
+    fn rule_of_unchecked_originals(&self) -> Option<Rule> {
+        self.causes()
+            .find_map(|cause| if let Cause::OriginalsUnchecked(rule) = cause { Some(rule) } else { None })
     }
 }
 
@@ -155,26 +160,40 @@ pub(super) async fn judge_files(
     intake: Intake,
 ) -> Result<CardVerdict, Failure> {
     let mut judged = judge_by_records(engine, files, intake).await?;
-    if judged.causes_besides_originals().eq([Cause::DrivesUnchecked]) {
-        let drives = Some(drives::refresh_fully(engine).await);
-        judged = ask(engine, files, intake, Checks { drives, has_originals: None }).await?;
-        let failed_check = judged.causes_besides_originals().next().is_some();
-        judged.failed_check = failed_check;
+    // A concern can pass during one check, so that the other becomes due. The drives are checked at most once, and the originals at
+    // most once before that and once after.
+    loop {
+        judged = if judged.causes_besides_originals().eq([Cause::DrivesUnchecked]) {
+            check_drives(engine, files, intake).await?
+        } else if let Some(rule) = judged.rule_of_unchecked_originals() {
+            check_originals(engine, files, sources, intake, rule, judged).await?
+        } else {
+            return Ok(judged);
+        };
     }
-    let Some(rule) = judged.causes().find_map(rule_of_unchecked_originals) else { return Ok(judged) };
-    let check = judged.checks.drives.clone();
-    let drives = engine.core.ask(move |node| safety::drives_beside_originals(node, check.as_ref())).await?;
-    let lacks_originals = originals::card::lack(engine, files, sources, judged.rolls, rule, drives).await?;
-    let checks = Checks { has_originals: Some(lacks_originals.is_none()), ..judged.checks };
-    Ok(CardVerdict {
-        lacks_originals,
-        failed_check: judged.failed_check,
-        ..ask(engine, files, intake, checks).await?
-    })
 }
 
-fn rule_of_unchecked_originals(cause: Cause) -> Option<Rule> {
-    if let Cause::OriginalsUnchecked(rule) = cause { Some(rule) } else { None }
+async fn check_drives(engine: &Arc<Engine>, files: &Places, intake: Intake) -> Result<CardVerdict, Failure> {
+    let drives = Some(drives::refresh_fully(engine).await);
+    let judged = ask(engine, files, intake, Checks { drives, has_originals: None }).await?;
+    let failed_check = judged.causes_besides_originals().next().is_some();
+    Ok(CardVerdict { failed_check, ..judged })
+}
+
+async fn check_originals(
+    engine: &Arc<Engine>,
+    files: &Places,
+    sources: &Sources,
+    intake: Intake,
+    rule: Rule,
+    before: CardVerdict,
+) -> Result<CardVerdict, Failure> {
+    let check = before.checks.drives.clone();
+    let drives = engine.core.ask(move |node| safety::drives_beside_originals(node, check.as_ref())).await?;
+    let lacks_originals = originals::card::lack(engine, files, sources, before.rolls, rule, drives).await?;
+    let checks = Checks { has_originals: Some(lacks_originals.is_none()), ..before.checks };
+    let judged = ask(engine, files, intake, checks).await?;
+    Ok(CardVerdict { lacks_originals, failed_check: before.failed_check, ..judged })
 }
 
 /// Judges without any check, so it never clears the card.

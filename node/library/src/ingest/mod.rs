@@ -302,9 +302,6 @@ async fn ingest_with(
         library.watches.send_gathered().await;
     }
     let protection = protect(library, ids, &mut card, &request, reporter).await?;
-    if request.wait == Wait::Safe && protection.reached {
-        moments::spread(library, reporter).await?;
-    }
     if let Some(snapshot) = snapshot
         && snapshot.mark_changed(&mut taken).await
     {

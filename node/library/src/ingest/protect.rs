@@ -17,13 +17,13 @@ use super::card::{CardVerdict, judge_by_records, judge_files};
 use super::error::IngestError;
 use super::{Ingest, Wait};
 use crate::context::{Library, StoredCard};
-use crate::ingest;
 use crate::originals::evidence::Folders;
 use crate::pending::Motion;
 use crate::pending::pending_bytes;
 use crate::remedy::{advise, cheapest};
 use crate::shoots::strictest;
 use crate::timetable::Timetable;
+use crate::{ingest, moments};
 
 /// The verdict is asked for this often.
 const ROUND: Duration = Duration::from_millis(500);
@@ -94,16 +94,19 @@ pub async fn protect(
     loop {
         let judged = wait_for(engine, card, request.wait, reporter).await?;
         let verdict = judged.verdict();
-        let reached = request.wait == Wait::Stored || verdict.is_safe();
+        let has_become_safe = request.wait == Wait::Safe && verdict.is_safe();
+        let reached = request.wait == Wait::Stored || has_become_safe;
+        if has_become_safe {
+            moments::spread(library, reporter).await?;
+        }
         if request.by_listing {
             return Ok(Protection { verdict, reached, stored: judged });
         }
         let of_shoot = assess_shoot(library, shoot.clone()).await?;
-        // A failed audit can set the files back between the two judgements. Then the wait goes on.
-        let may_have_slipped = request.wait != Wait::Stored && reached && of_shoot == Verdict::CatchingUp;
-        if !may_have_slipped
-            || judge_by_records(engine, &mut card.places, Intake::WHOLE).await?.verdict().is_safe()
-        {
+        // A failed audit or a reconnection can set the files back after they were judged. Then the wait goes on.
+        let has_slipped = has_become_safe
+            && !judge_by_records(engine, &mut card.places, Intake::WHOLE).await?.verdict().is_safe();
+        if !has_slipped {
             return Ok(Protection { verdict: verdict.max(of_shoot), reached, stored: judged });
         }
     }
