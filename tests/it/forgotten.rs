@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 
 use crate::support::disk::copy_all;
-use crate::support::photos::wedding;
+use crate::support::folders::not_backed_up;
+use crate::support::http::Http;
+use crate::support::photos::{one, wedding};
 use crate::support::{Cluster, Tree, assert_same, fs, warns};
 use crate::words;
 
@@ -119,11 +121,7 @@ fn a_forgotten_drive_is_found_when_it_is_plugged_in_but_not_in_a_bin() {
 #[cfg(unix)]
 #[test]
 fn an_unfinished_ingest_is_named_again_until_the_card_is_in() {
-    use crate::support::folders::not_backed_up;
-    use crate::support::moments::studio_and_friend;
-    use crate::support::photos::one;
-
-    let (mut cluster, _) = studio_and_friend();
+    let (mut cluster, _) = crate::support::moments::studio_and_friend();
     back_up_data_folder(&mut cluster);
     cluster.introduce("studio", "friend");
     let card = cluster.place("card");
@@ -140,5 +138,38 @@ fn an_unfinished_ingest_is_named_again_until_the_card_is_in() {
     fs::remove_file(card.join("B.CR3")).expect("removed");
     one(&card, "B.CR3", 781, 20_000);
     cluster.ingest("studio", &card, "Smith");
+    cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
+}
+
+#[test]
+fn an_upload_that_was_never_stored_is_named_again_until_it_is_sent_again() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["hdd,capacity=9MB"]);
+    cluster.join("friend", &["nas"]);
+    cluster.until_online("studio", 2);
+    cluster.ask("studio", &words!["rule", "set", "2-1-1"]).done();
+    cluster.ask("studio", &words!["landing", "add", "Phone"]).done();
+    one(&cluster.place("card"), "A.CR3", 782, 20_000);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    back_up_data_folder(&mut cluster);
+    cluster.introduce("studio", "friend");
+    let send = |cluster: &Cluster, film: &[u8]| {
+        assert_eq!(Http::of(cluster, "studio").send("PUT", "/dav/drop/Phone/film.bin", film).status, 201);
+    };
+    let mut too_large = vec![0; 12_000_000];
+    blake3::Hasher::new().finalize_xof().fill(&mut too_large);
+    send(&cluster, &too_large);
+    let has_failed = |status: &Value| status["not_backed_up"].to_string().contains("cannot be stored");
+    cluster.until("studio", "the upload has failed", has_failed);
+    // The set-up is written within a second or two, and its record reaches the friend at once.
+    std::thread::sleep(std::time::Duration::from_secs(5));
+    until_friend_is_safe(&cluster);
+    cluster.stop("studio");
+    restore_data_folder(&mut cluster);
+
+    let status = cluster.until("studio", "the file is named", |status| not_backed_up(status) == ["film.bin"]);
+    assert!(status["not_backed_up"].to_string().contains("Send it again"), "{status:#}");
+    assert_ne!(status["verdict"], "safe");
+    send(&cluster, b"a shorter cut");
     cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
 }
