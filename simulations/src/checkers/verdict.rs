@@ -4,7 +4,7 @@
 use safelight_core::place::evaluate_roll;
 use safelight_core::world::book::Missing;
 use safelight_core::world::machine::Running;
-use safelight_proto::id::{RollId, VolumeId};
+use safelight_proto::id::{Hash, RollId, VolumeId};
 
 use super::{LAG, tolerance};
 use crate::checkers::simulation::Simulation;
@@ -63,7 +63,7 @@ impl Simulation {
                 let missing = self.book.missing(self.drives.get(&holding.volume), holding.volume, hash);
                 let travels = self.drives.get(&holding.volume).is_some_and(|d| d.dead && d.is_removable());
                 if let Some(missing) = missing
-                    .filter(|_| !travels)
+                    .filter(|_| !travels && !self.is_unread_on_unplugged_drive(&holding.volume, hash))
                     .filter(|missing| self.must_know(number, running, &holding.volume, *missing))
                     && !self.is_lied_about(&holding.volume)
                 {
@@ -97,6 +97,15 @@ impl Simulation {
                     < self.now
             }
         }
+    }
+
+    /// Whether a shard was on a removable drive when that was unplugged, with no damage found until then. No scrub can
+    /// read it before the drive is back, and such a drive counts for months.
+    fn is_unread_on_unplugged_drive(&self, volume: &VolumeId, hash: &Hash) -> bool {
+        self.drives.get(volume).is_some_and(|drive| {
+            let is_unplugged = drive.is_removable() && drive.at.is_none();
+            is_unplugged && self.machines[drive.home].home.row(volume, hash).is_some()
+        })
     }
 
     /// Whether a volume hangs on a machine that claims what it has not got: that is for audits to find out.
