@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::support::cluster::DEADLINE;
 use crate::support::photos::{one, wedding};
-use crate::support::{Cluster, assert_same};
+use crate::support::{Cluster, assert_same, disk};
 use crate::words;
 
 fn volume<'a>(status: &'a Value, media: &str) -> &'a Value {
@@ -84,6 +84,10 @@ fn a_new_drive_relieves_a_full_one() {
         went.push((shoot.clone(), one(&card, "picture.raw", 98 + number, 2_200_000)));
         cluster.ingest("studio", &card, &shoot);
         cluster.until_safe("studio", &shoot);
+        // Staged shards are deleted after the shoot is safe. The next shoot is placed by the room that is really free.
+        cluster.until("studio", "the staged shards are deleted", |_| {
+            disk::shards(&cluster.volume("studio", "hdd")).len() == went.len()
+        });
     }
     let used = |status: &Value| volume(status, "hdd")["used_bytes"].as_u64().expect("bytes");
     let status = cluster.status("studio");
