@@ -130,6 +130,7 @@ impl Running {
             has_backlog: None.into(),
             erasable: loaded.reports_erasable.then(Default::default).into(),
             headroom: Default::default(),
+            last_checked: Default::default(),
             alert_channels,
             tended: loaded.tended.take(),
             bucket_nodes: Default::default(),

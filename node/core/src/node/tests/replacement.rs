@@ -103,6 +103,30 @@ fn an_unplugged_drive_is_not_trusted_beside_its_successor() {
 }
 
 #[test]
+fn the_question_stays_open_when_the_host_comes_back_without_the_drive() {
+    let mut world = protected();
+    let last_seen = world.node(2).reported_present_at(&volume(3)).expect("it is plugged in");
+    world.pass(10_000);
+    add_vault(&mut world, Media::Usb, "office");
+    world.pass(10_000);
+    let Body::Volume(info) = volume_info(3, Media::Nas) else { unreachable!("a volume") };
+    let absent = world.clocks(2).wall;
+    world.tell(2, Event::Say(vec![Body::from(VolumeInfo { absent, last_seen, ..*info })]));
+    assert_eq!(asked_about(&world), [volume(3)]);
+    assert_ne!(verdict(&world, 1), Verdict::Safe);
+}
+
+#[test]
+fn an_open_drive_is_reported_once_more_after_an_addition() {
+    let mut world = protected();
+    assert!(!world.node(2).may_claim(&volume(3)));
+    add_vault(&mut world, Media::Usb, "office");
+    assert!(world.node(2).may_claim(&volume(3)));
+    world.tell(2, Event::Say(vec![volume_info(3, Media::Nas)]));
+    assert!(!world.node(2).may_claim(&volume(3)));
+}
+
+#[test]
 fn a_member_that_fell_silent_after_the_addition_is_not_in_question() {
     let mut world = protected();
     // The studio sleeps through the addition, so only the friend's head shows that he was there.

@@ -41,6 +41,15 @@ impl State {
         self.replacements().get(volume).is_some_and(|replacement| replacement.repairs)
     }
 
+    /// Whether another volume was made since `volume` was last reported present. A new report proves that it outlived that.
+    pub(super) fn was_reported_before_an_addition(&self, volume: &VolumeId) -> bool {
+        self.reported_present_at(volume).is_some_and(|reported| {
+            // No report can be later than a time in the future, so it would be repeated without end.
+            let is_later = |new: &VolumeInfo| new.since > reported && new.since <= self.now().wall;
+            self.manifest().each_volume().any(|(_, new)| is_later(new))
+        })
+    }
+
     /// Computes [`Self::replacements`].
     pub(crate) fn find_replacements(&self) -> BTreeMap<VolumeId, Replacement> {
         let manifest = self.manifest();
@@ -69,7 +78,10 @@ impl State {
     fn trusted_silence(&self, host: &NodeId, info: &VolumeInfo) -> Option<u64> {
         let manifest = self.manifest();
         let credible = |at: &u64| self.now().is_credible(*at);
-        let since = if info.absent != 0 {
+        let since = if info.absent != 0 && info.last_seen != 0 {
+            // `absent` is only when the host noticed. It may have been off for long, or restored from a backup.
+            info.absent.min(info.last_seen)
+        } else if info.absent != 0 {
             info.absent
         } else {
             // The head covers the time in which this node was off itself: members publish one when they learn of a new volume.

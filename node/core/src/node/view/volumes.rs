@@ -70,12 +70,14 @@ impl State {
 
     /// Whether this node, which has `volume` open, is to say again that it is here: another has said so since, and has not
     /// got it any more, or cannot be asked, or is a vault where this is a studio. Two that both have it let it be.
+    /// It also says so after another volume was added, or that one could later be taken for its replacement.
     pub fn may_claim(&self, volume: &VolumeId) -> bool {
         self.manifest().volume(volume).is_some_and(|(host, info)| {
             if host == self.id() {
                 // Versions before 0.9 go by the latest record, even if that only says that its node misses the drive.
                 return self.manifest().last_to_report(*volume) != Some(host)
-                    || self.has_outdated_sighting(volume);
+                    || self.has_outdated_sighting(volume)
+                    || self.was_reported_before_an_addition(volume);
             }
             let outranks = self.am_studio() && !self.is_studio(&host);
             info.absent != 0 || !self.is_near(&host) || outranks

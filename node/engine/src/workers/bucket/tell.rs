@@ -72,9 +72,10 @@ pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Res
         let said = node.manifest().volume(&volume).map(|(host, info)| (host, info.clone()));
         let is_new = node.manifest().get(&Key::Volume(volume, node.id())).is_none();
         let takes_over = is_new && said.is_some();
-        (said, node.ledger().contains_key(&volume), takes_over || node.is_given_up(&volume))
+        let is_open = node.ledger().contains_key(&volume);
+        (said, node.reported_present_at(&volume), is_open, takes_over || node.is_given_up(&volume))
     });
-    let (said, is_open, is_added_again) = known.await?;
+    let (said, reported_ms, is_open, is_added_again) = known.await?;
     let (host, said) = said.unzip();
     let problem = tended.read_problem();
     // A bucket is claimed from another member only once it is open here.
@@ -85,6 +86,7 @@ pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Res
     bucket.usage = usage.filter(|usage| !exactly && !is_news(usage, &bucket.usage)).unwrap_or(bucket.usage);
     let absent_since =
         said.as_ref().map(|said| said.absent).filter(|since| *since > 0).unwrap_or_else(wall_millis);
+    let last_seen = reported_ms.or(said.as_ref().map(|said| said.last_seen)).unwrap_or(0);
     let info = VolumeInfo {
         volume,
         media: Media::Cloud,
@@ -109,7 +111,7 @@ pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Res
         carried_to: None,
         bucket: Some(bucket),
         fault: None,
-        last_seen: 0,
+        last_seen: if is_open { 0 } else { last_seen },
         same_drive_as: Default::default(),
     };
     drives::publish(engine, info, true).await?;

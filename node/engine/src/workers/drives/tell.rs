@@ -50,8 +50,9 @@ pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool, is
         // The fault lasts until the volume opens again: unplugging does not make it readable.
         let fault = is_denied.then_some(VolumeFault::AccessDenied);
         // Not the present time: the drive may have left while this computer was asleep or off.
-        let last_seen =
-            reported_ms.map_or(info.last_seen, |at| at.max(engine.store.document(&opened_key(id))));
+        let checked_ms = engine.last_checked.lock().get(&id).copied();
+        let checked_ms = checked_ms.unwrap_or(0).max(engine.store.document(&opened_key(id)));
+        let last_seen = reported_ms.map_or(info.last_seen, |at| at.max(checked_ms));
         let absent = VolumeInfo { absent: since, site, fault, last_seen, ..info };
         // A node that is stopping says it at its next start.
         let _ = engine.core.settle(Event::Say(vec![Body::from(absent)])).await;
@@ -60,6 +61,7 @@ pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool, is
 
 /// Tells everyone of a volume and its room, when that is news.
 pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Result<(), Stopped> {
+    let checked_ms = wall_millis();
     let measured = Arc::clone(volume);
     let measure = move || (measured.usage(), FsVolume::identify(measured.dir(), measured.id()));
     // Its own site and the name of its drive may have been given to it since it was opened.
@@ -69,6 +71,7 @@ pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Resu
         // It was pulled just now. The next check says so, and needs the site in its record.
         return Ok(());
     };
+    engine.last_checked.lock().insert(volume.id(), checked_ms);
     let Some(same_drive_as) = volumes_beside(engine, volume).await else { return Ok(()) };
     let unused = volume.capacity().map(|_| usage.space.free.saturating_sub(usage.space.total / KEPT_FREE));
     engine.headroom.lock().insert(volume.id(), unused.unwrap_or(0).saturating_sub(usage.room));
