@@ -54,7 +54,7 @@ pub struct Engine {
     pub volumes: Volumes,
     /// The free bytes that each of them has beyond its limit.
     pub headroom: Mutex<BTreeMap<VolumeId, u64>>,
-    /// When each of them last answered a check in this run, milliseconds since 1970.
+    /// When each volume last answered a check since this process started, milliseconds since 1970.
     pub(crate) last_checked: Mutex<BTreeMap<VolumeId, u64>>,
     /// The sealed catalog of every roll.
     pub catalogs: Catalogs,

@@ -70,7 +70,7 @@ impl State {
 
     /// Whether this node, which has `volume` open, is to say again that it is here: another has said so since, and has not
     /// got it any more, or cannot be asked, or is a vault where this is a studio. Two that both have it let it be.
-    /// It also says so after another volume was added, or that one could later be taken for its replacement.
+    /// The node also reports `volume` again after a new volume is added, so that the new one is not mistaken for its replacement.
     pub fn may_claim(&self, volume: &VolumeId) -> bool {
         self.manifest().volume(volume).is_some_and(|(host, info)| {
             if host == self.id() {
