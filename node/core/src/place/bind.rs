@@ -4,10 +4,11 @@
 //! one. It is exact: within one place and medium the larger count on the roomier drive fits if anything does,
 //! and the states that failed are remembered.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::vocabulary::Media;
 
+use super::media::MediaSet;
 use super::shape::{Clauses, Pattern, Shape};
 use super::{MAX_N, Topology};
 
@@ -42,24 +43,25 @@ const MEDIA: usize = Media::ALL.len();
 /// One place and its drives.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Spot {
-    /// For each medium its drives as (free bytes, unit), roomiest first.
-    drives: [Vec<(u64, usize)>; MEDIA],
+    /// Its drives as (free bytes, unit), grouped by their media, roomiest first.
+    drives: Vec<(MediaSet, Vec<(u64, usize)>)>,
     /// Free bytes of its roomiest drive.
     room: u64,
 }
 
 impl Spot {
-    /// Groups (unit, medium, free bytes); of equally roomy drives the lower unit is first.
-    pub fn new(units: impl IntoIterator<Item = (usize, Media, u64)>) -> Self {
-        let mut spot = Self::default();
+    /// Groups (unit, media, free bytes); of equally roomy drives the lower unit is first.
+    pub fn new(units: impl IntoIterator<Item = (usize, MediaSet, u64)>) -> Self {
+        let mut by_media: BTreeMap<MediaSet, Vec<(u64, usize)>> = BTreeMap::new();
+        let mut room = 0;
         for (unit, media, free) in units {
-            spot.drives[media as usize].push((free, unit));
-            spot.room = spot.room.max(free);
+            by_media.entry(media).or_default().push((free, unit));
+            room = room.max(free);
         }
-        for drives in &mut spot.drives {
+        for drives in by_media.values_mut() {
             drives.sort_unstable_by(|a, b| b.0.cmp(&a.0).then(a.1.cmp(&b.1)));
         }
-        spot
+        Self { drives: Vec::from_iter(by_media), room }
     }
 
     /// Whether the two are the same to a search that asks for shards of `shard` bytes, `most` to a drive.
@@ -68,7 +70,8 @@ impl Spot {
         let same = |a: &Vec<(u64, usize)>, b: &Vec<(u64, usize)>| {
             a.len() == b.len() && a.iter().zip(b).all(|(a, b)| fits(a.0) == fits(b.0))
         };
-        self.drives.iter().zip(&other.drives).all(|(a, b)| same(a, b))
+        self.drives.len() == other.drives.len()
+            && self.drives.iter().zip(&other.drives).all(|(a, b)| a.0 == b.0 && same(&a.1, &b.1))
     }
 }
 
@@ -177,7 +180,7 @@ pub(super) fn bind(
         shard: shard.max(1),
         used,
         on_media: [0; MEDIA],
-        taken: [0; MEDIA],
+        taken: Vec::new(),
         chosen: Vec::new(),
         dead: BTreeSet::new(),
         steps: budget.steps(),
@@ -196,8 +199,8 @@ fn enough_room(wanted: &[Wanted<'_>], ground: &Ground, shard: u64) -> bool {
         // Counting the drives that take at least so many is enough, and needs no list of them.
         counts.iter().enumerate().all(|(before, count)| {
             let takes = |(free, _): &&(u64, usize)| *free / shard >= *count;
-            let drives =
-                spots.iter().flat_map(|spot| &spot.drives).flat_map(|drives| drives.iter().take_while(takes));
+            let groups = spots.iter().flat_map(|spot| &spot.drives);
+            let drives = groups.flat_map(|(_, drives)| drives.iter().take_while(takes));
             drives.take(before + 1).count() > before
         })
     })
@@ -213,11 +216,12 @@ fn enough_media(wanted: &[Wanted<'_>], ground: &Ground, media: u8, spare: u8) ->
     counts.sort_unstable_by(|a, b| b.cmp(a));
     let total: u8 = counts.iter().sum();
     let top = media - 1;
-    let at_best = |medium: usize| {
-        let drives: usize = ground.iter().flatten().map(|spot| spot.drives[medium].len()).sum();
-        counts.iter().take(drives).sum::<u8>().min(spare)
-    };
-    let mut at_best: Vec<u8> = (0..MEDIA).map(at_best).collect();
+    let at_best = |drives: usize| counts.iter().take(drives).sum::<u8>().min(spare);
+    let mut drives_by_medium = [0; MEDIA];
+    for (media, drives) in ground.iter().flatten().flat_map(|spot| &spot.drives) {
+        drives_by_medium[media.first() as usize] += drives.len();
+    }
+    let mut at_best = drives_by_medium.map(at_best);
     at_best.sort_unstable_by(|a, b| b.cmp(a));
     let used = at_best.iter().filter(|best| **best > 0).count();
     let others = used.saturating_sub(usize::from(top));
@@ -240,8 +244,8 @@ struct Search<'a> {
     shard: u64,
     used: Vec<Vec<bool>>,
     on_media: [u8; MEDIA],
-    /// Drives taken of each medium at the place at hand.
-    taken: [u8; MEDIA],
+    /// Drives taken of each group of [`Spot::drives`] at the current place.
+    taken: Vec<u8>,
     chosen: Vec<(usize, u8)>,
     dead: BTreeSet<Vec<u8>>,
     steps: u32,
@@ -260,7 +264,7 @@ impl Search<'_> {
                 continue;
             }
             self.used[kind][place] = true;
-            let taken = std::mem::take(&mut self.taken);
+            let taken = std::mem::replace(&mut self.taken, vec![0; spot.drives.len()]);
             if self.count(at, place, 0) {
                 return true;
             }
@@ -286,31 +290,37 @@ impl Search<'_> {
         }
         self.steps -= 1;
         let ground = self.ground;
-        let drives = &ground[kind][place].drives;
-        let mut next: Vec<(u64, usize, usize)> = (0..MEDIA)
-            .filter_map(|m| drives[m].get(usize::from(self.taken[m])).map(|(free, unit)| (*free, m, *unit)))
+        let groups = &ground[kind][place].drives;
+        let mut next: Vec<(u64, usize, usize)> = (0..groups.len())
+            .filter_map(|group| {
+                let (free, unit) = groups[group].1.get(usize::from(self.taken[group]))?;
+                Some((*free, group, *unit))
+            })
             .filter(|(free, ..)| *free / self.shard >= u64::from(count))
             .collect();
         next.sort_unstable_by(|a, b| b.0.cmp(&a.0).then(a.2.cmp(&b.2)));
-        for (_, medium, unit) in next {
-            self.on_media[medium] += count;
+        for (_, group, unit) in next {
+            let before = self.on_media;
+            for medium in groups[group].0.iter() {
+                self.on_media[medium as usize] += count;
+            }
             if self.media_hold() {
-                let taken = self.taken;
-                self.taken[medium] += 1;
+                self.taken[group] += 1;
                 self.chosen.push((unit, count));
                 if self.count(at, place, nth + 1) {
                     return true;
                 }
                 self.chosen.pop();
-                self.taken = taken;
+                self.taken[group] -= 1;
             }
-            self.on_media[medium] -= count;
+            self.on_media = before;
         }
         self.dead.insert(key);
         false
     }
 
-    /// Whether the fullest `media` media hold no more than the code can spare.
+    /// Whether the fullest `media` media hold no more than the code can spare. A drive of several of them is counted for each,
+    /// which errs on the safe side.
     fn media_hold(&self) -> bool {
         let mut sums = self.on_media;
         sums.sort_unstable_by(|a, b| b.cmp(a));

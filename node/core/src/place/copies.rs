@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_proto::id::VolumeId;
 use safelight_proto::vocabulary::{Media, Rule};
 
+use super::media::{MediaSet, spans_media};
 use super::{MAX_N, Topology, shard_room};
 
 /// Choices of first drives that are compared.
@@ -70,7 +71,7 @@ impl OnUnits {
 struct First {
     unit: usize,
     place: usize,
-    media: Media,
+    media: MediaSet,
     own: bool,
     /// Bytes of rolls that lie nowhere at its place: it takes no fewer to make a set there.
     least: u64,
@@ -187,9 +188,9 @@ impl Search<'_> {
         self.topology.spares(&counts, self.rule.offsite, spare)
     }
 
-    fn enough(&self, drives: impl Iterator<Item = (usize, Media)>) -> bool {
-        let (places, media): (BTreeSet<usize>, BTreeSet<Media>) = drives.unzip();
-        places.len() > usize::from(self.rule.offsite) && media.len() >= usize::from(self.rule.media)
+    fn enough(&self, drives: impl Iterator<Item = (usize, MediaSet)>) -> bool {
+        let (places, media): (BTreeSet<usize>, Vec<MediaSet>) = drives.unzip();
+        places.len() > usize::from(self.rule.offsite) && spans_media(&media, self.rule.media)
     }
 
     /// Every choice of `count` first drives at enough sites and of enough media, with its rank.
@@ -212,7 +213,7 @@ impl Search<'_> {
         }
         let least = rolls.iter().map(|roll| roll.shard).min().unwrap_or(0);
         type ByRoom = (Reverse<u64>, Reverse<u64>, usize);
-        let mut alike: BTreeMap<(usize, Media), Vec<ByRoom>> = BTreeMap::new();
+        let mut alike: BTreeMap<(usize, MediaSet), Vec<ByRoom>> = BTreeMap::new();
         for unit in (0..units.len()).filter(|unit| here[*unit] > 0 || free[*unit] >= least) {
             let key = (units[unit].place, units[unit].media);
             alike.entry(key).or_default().push((Reverse(here[unit]), Reverse(free[unit]), unit));
@@ -245,7 +246,7 @@ impl Search<'_> {
     ) {
         let of = || chosen.iter().map(|at| &firsts[*at]);
         let places: BTreeSet<usize> = of().map(|first| first.place).collect();
-        let media: BTreeSet<Media> = of().map(|first| first.media).collect();
+        let media: BTreeSet<Media> = of().map(|first| first.media.first()).collect();
         let left = count - chosen.len();
         let hopeless = places.len() + left <= usize::from(self.rule.offsite)
             || media.len() + left < usize::from(self.rule.media);

@@ -280,7 +280,7 @@ struct Groups {
 impl Groups {
     fn of(topology: &Topology, spread: &Spread) -> Self {
         let held = || spread.units().iter().map(|unit| &topology.units()[*unit]);
-        let mut media: Vec<Media> = held().map(|unit| unit.media).collect();
+        let mut media: Vec<Media> = held().flat_map(|unit| unit.media.iter()).collect();
         let mut places: Vec<usize> = held().flat_map(|unit| unit.places()).collect();
         media.sort_unstable();
         media.dedup();
@@ -294,7 +294,7 @@ impl Groups {
     }
 
     fn by_media(&self, topology: &Topology, spread: &Spread) -> Vec<u128> {
-        let of = |media: &Media| spread.mask(|unit| topology.units()[unit].media == *media);
+        let of = |media: &Media| spread.mask(|unit| topology.units()[unit].media.contains(*media));
         self.media.iter().map(of).collect()
     }
 
@@ -318,7 +318,7 @@ fn falls(topology: &Topology, culprit: &FatalLoss, unit: usize) -> bool {
         FatalLoss::Sites(sites) => {
             view.places().flat_map(|place| &topology.places()[place].sites).any(|site| sites.contains(site))
         }
-        FatalLoss::Media(media) => media.contains(&view.media),
+        FatalLoss::Media(media) => media.iter().any(|media| view.media.contains(*media)),
         FatalLoss::Volumes(ids) => view.volumes.iter().any(|at| ids.contains(&topology.volumes()[*at].id)),
     }
 }

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::iter;
 
-use safelight_proto::vocabulary::{Media, Rule};
+use safelight_proto::vocabulary::Rule;
 
 use super::Topology;
+use super::media::{MediaSet, spans_media};
 use super::survive::Spread;
 
 /// Drives of one site without all of the shoot that are tried in every combination; further ones are left out, which
@@ -18,7 +19,7 @@ pub(super) struct FullCopies {
     places: Vec<usize>,
     /// What they are on. A drive with a part of the shoot belongs to a copy of its place, needed there or not: so one drive
     /// more never breaks a rule that was met.
-    media: BTreeSet<Media>,
+    media: Vec<MediaSet>,
 }
 
 impl FullCopies {
@@ -26,7 +27,7 @@ impl FullCopies {
         let units = topology.units();
         let held: BTreeSet<usize> = rolls.iter().flat_map(|roll| roll.units().iter().copied()).collect();
         let whole = |set: &[usize]| rolls.iter().all(|roll| roll.survives(|unit| !set.contains(&unit)));
-        let (mut places, mut media) = (Vec::new(), BTreeSet::new());
+        let (mut places, mut media) = (Vec::new(), Vec::new());
         for place in 0..topology.places().len() {
             let here = held.iter().copied().filter(|unit| units[*unit].place == place);
             // A drive with all of the shoot is a copy by itself: that never makes them fewer.
@@ -51,7 +52,7 @@ impl FullCopies {
         let places: BTreeSet<usize> = self.places.iter().copied().collect();
         self.count() >= usize::from(rule.copies)
             && places.len() > usize::from(rule.offsite)
-            && self.media.len() >= usize::from(rule.media)
+            && spans_media(&self.media, rule.media)
     }
 }
 

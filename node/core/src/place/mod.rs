@@ -15,6 +15,7 @@ pub(crate) use topology::drives_of;
 pub use topology::{Collision, Topology, VolumeView};
 
 mod loss;
+mod media;
 pub use loss::{LossRates, yearly_loss};
 
 // The planner: shapes by storage and loss, then real volumes for a shape; sets of drives for literal copies.

@@ -242,7 +242,7 @@ impl Planner {
     fn is_possible(&self, code: Code, clauses: Clauses, sealed_len: u64) -> bool {
         let (shard, units) = (shard_room(sealed_len, code.k), self.topology.units());
         let roomy = || (0..units.len()).filter(|unit| self.free[*unit] >= shard);
-        let media = || roomy().map(|unit| units[unit].media).collect::<BTreeSet<_>>().len();
+        let media = || roomy().map(|unit| units[unit].media.first()).collect::<BTreeSet<_>>().len();
         let places = || roomy().map(|unit| units[unit].place).collect::<BTreeSet<_>>().len();
         let most = if clauses.copies > 1 { code.spare() } else { code.n };
         let fit: u64 = roomy().map(|unit| (self.free[unit] / shard).min(u64::from(most))).sum();

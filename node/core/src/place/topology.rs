@@ -6,6 +6,8 @@ use std::iter;
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::vocabulary::{Media, Role, Site};
 
+use super::media::MediaSet;
+
 /// One volume as the planner and the evaluator see it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct VolumeView {
@@ -71,8 +73,7 @@ pub(super) struct Unit {
     pub place: usize,
     /// The other places that it is lost with.
     pub also_at: BTreeSet<usize>,
-    /// A drive has one medium: that of its volume with the lowest id.
-    pub media: Media,
+    pub media: MediaSet,
 }
 
 impl Unit {
@@ -313,10 +314,11 @@ fn group_volumes(volumes: &[VolumeView], place_of: &[usize]) -> (Vec<Unit>, Vec<
                 volumes: Vec::new(),
                 place: place_of[at],
                 also_at: BTreeSet::new(),
-                media: volumes[at].media,
+                media: MediaSet::of(volumes[at].media),
             });
         }
         units[unit].volumes.push(at);
+        units[unit].media.insert(volumes[at].media);
         unit_of.push(unit);
     }
     (units, unit_of)

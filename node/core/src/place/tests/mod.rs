@@ -2,6 +2,7 @@
 
 mod brute;
 mod drives;
+mod media;
 mod planner;
 mod risk;
 mod verdict;
