@@ -56,6 +56,38 @@ fn a_drive_that_died_counts_no_longer_and_is_made_good() {
     assert!(volume_at(&cluster.status("studio"), &at).is_none());
 }
 
+/// A studio whose safe shoot needs a USB drive that has just died, with everything still in the page cache.
+fn with_unnoticed_dead_drive() -> Option<(MortalDrive, Cluster)> {
+    let mut cluster = Cluster::new();
+    let drive = MortalDrive::mount(&cluster.place("sectors"), 256 << 20, cluster.volume("studio", "usb"));
+    let drive =
+        drive.map_err(|why| skip(&["loop"], format!("no drive can be made that dies: {why}"))).ok()?;
+    cluster.found("studio", &["ssd", "usb"]);
+    cluster.ask("studio", &words!["rule", "set", "2-1-0"]).done();
+    handful(&cluster.place("card"), 502);
+    assert!(clears_card(&cluster, "2m"));
+    drive.die();
+    Some((drive, cluster))
+}
+
+fn clears_card(cluster: &Cluster, timeout: &str) -> bool {
+    let card = cluster.place("card");
+    let ingest = words!["ingest", card, "--shoot", "Smith", "--wait", "safe", "--timeout", timeout];
+    cluster.ask("studio", &ingest).code == Some(0)
+}
+
+#[test]
+fn a_card_is_not_cleared_by_a_drive_that_died_while_idle() {
+    let Some((_drive, cluster)) = with_unnoticed_dead_drive() else { return };
+    assert!(!clears_card(&cluster, "10s"));
+}
+
+#[test]
+fn a_drive_that_died_while_idle_is_noticed_without_being_used() {
+    let Some((_drive, cluster)) = with_unnoticed_dead_drive() else { return };
+    cluster.until("studio", "the shoot is not called safe", |status| status["verdict"] != "safe");
+}
+
 #[test]
 fn a_share_that_hangs_stops_neither_the_node_nor_its_start_nor_the_other_drives() {
     let mut cluster = Cluster::new();

@@ -60,6 +60,8 @@ delays! {
 
     /// Drives and the data folder's disk are checked. Often enough that the page cache answers, and a drive can sleep.
     drive_check: Period = period(secs(5), secs(60)), period(secs(1), secs(60));
+    /// An unused drive is read past the page cache, to notice that it has died. That wakes it.
+    drive_probe: Duration = secs(24 * 60 * 60), secs(20);
     /// A check of a drive is reused for a status for so long, but never for a clearance.
     drive_freshness: Duration = secs(2), secs(1);
     /// A dead drive, or a shard whose read failed, is tried again.

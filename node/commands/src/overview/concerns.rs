@@ -141,6 +141,7 @@ fn document(concern: &Concern) -> ConcernDoc {
         | Cause::HoldsBacklog(_)
         | Cause::HoldsGuest { .. }
         | Cause::HoldsOtherVolume { .. }
+        | Cause::MayHoldOtherVolume { .. }
         | Cause::MayHoldWorkOf { .. }
         | Cause::InventoryUnknown(_)
         | Cause::LeaverUnconfirmed

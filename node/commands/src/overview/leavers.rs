@@ -191,6 +191,14 @@ fn explain(node: &Node, local: &Local, gathered: &Gathered, refusal: &Refusal) -
             name(other),
             Step::Volumes
         )),
+        Cause::MayHoldOtherVolume { volume, other } => Some(notice!(
+            "kept-for-other-computer",
+            "{} may still be needed: it may be on the same drive as {}, which is in use. Do not erase it until you have \
+             retired that, too. If they are separate drives, give each a name on its computer: {}",
+            name(volume),
+            name(other),
+            Step::NameVolume
+        )),
         Cause::HoldsBacklog(volume) => Some(notice!(
             "kept-for-folder",
             "{} is still needed: some files on it are not backed up, or may have been misread. Do not erase it. To see which: {}",

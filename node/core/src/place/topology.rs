@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter;
 
+use safelight_proto::drive_identity::{ANY_SERVER, digits};
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::vocabulary::{Media, Role, Site};
 
@@ -359,6 +360,9 @@ fn group_by_drive(volumes: &[VolumeView], place_of: &[usize], with_unclear: bool
     let mut group: Vec<usize> = (0..volumes.len()).collect();
     let mut join_all = |together: &[usize]| together.iter().for_each(|at| join(&mut group, together[0], *at));
     on_server.values().for_each(|together| join_all(together));
+    if with_unclear {
+        unclear_shares(volumes, place_of).for_each(|together| join_all(&together));
+    }
     found_together.iter().for_each(|pair| join_all(pair));
     for (key @ (machine, drive), together) in &on_drive {
         match *drive {
@@ -370,6 +374,22 @@ fn group_by_drive(volumes: &[VolumeView], place_of: &[usize], with_unclear: bool
         }
     }
     group
+}
+
+/// The studios' shares at each place where one may be on any server, unless the owner has named the drives of all of them.
+fn unclear_shares(volumes: &[VolumeView], place_of: &[usize]) -> impl Iterator<Item = Vec<usize>> {
+    let mut by_place: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
+    for (at, volume) in volumes.iter().enumerate() {
+        if volume.media == Media::Nas && volume.role == Role::Studio && !volume.trust_declared {
+            by_place.entry(place_of[at]).or_default().push(at);
+        }
+    }
+    by_place.into_values().filter(|shares| shares.len() > 1).filter(|shares| {
+        let drives = |at: &usize| volumes[*at].domain.as_deref().map(drives_of).unwrap_or_default();
+        let any_server = format!("?{}", digits(ANY_SERVER));
+        shares.iter().any(|at| drives(at).contains(&any_server.as_str()))
+            && !shares.iter().all(|at| drives(at).iter().any(|drive| drive.starts_with('=')))
+    })
 }
 
 /// The drives that a volume's domain names.

@@ -174,6 +174,7 @@ impl Concern {
             | Cause::HoldsBacklog(_)
             | Cause::HoldsGuest { .. }
             | Cause::HoldsOtherVolume { .. }
+            | Cause::MayHoldOtherVolume { .. }
             | Cause::MayHoldWorkOf { .. }
             | Cause::InventoryUnknown(_)
             | Cause::LeaverUnconfirmed

@@ -173,6 +173,11 @@ pub enum Cause {
         volume: VolumeId,
         other: VolumeId,
     },
+    /// One of the two volumes is on a share that the other's computer may serve from the same drive.
+    MayHoldOtherVolume {
+        volume: VolumeId,
+        other: VolumeId,
+    },
     /// The volume's drive holds files that this computer does not protect, and they may be unstored work of that studio.
     MayHoldWorkOf {
         volume: VolumeId,

@@ -122,6 +122,10 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId, erased: Erased)
         causes.extend(drive.has_backlog.then_some(Cause::HoldsBacklog(volume)));
         causes.extend(of_shared_drive(node, volume, drive));
     }
+    // No search of this drive finds a volume on a share: its folder can be anywhere on the server.
+    let through_share = node.observations().maybe_same_drive.remove(&volume).unwrap_or_default();
+    let in_use = through_share.into_iter().filter(|other| is_in_use(node, other));
+    causes.extend(in_use.map(|other| Cause::MayHoldOtherVolume { volume, other }));
     if causes.is_empty() && stands_in_for_originals(node, evidence, staying, volume) {
         causes.push(Cause::StandsInForOriginals(volume));
     }
@@ -130,20 +134,20 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId, erased: Erased)
 
 /// One drive can hold several backup folders, and go between two computers, each with a guest or photos on it.
 fn of_shared_drive(node: &Node, volume: VolumeId, drive: &SharedDrive) -> Vec<Cause> {
-    let is_in_use = |other: &&VolumeId| {
-        // Nothing here can tell whether another library still needs its volume.
-        let Some(host) = node.manifest().host_of(other) else { return true };
-        **other != volume
-            && !node.manifest().is_lost(&host)
-            && !node.is_given_up(other)
-            && (!node.is_leaving(other) || node.is_missed(other))
-    };
-    let others = drive.volumes.iter().filter(is_in_use);
+    let others = drive.volumes.iter().filter(|other| **other != volume && is_in_use(node, other));
     let mut causes = Vec::from_iter(others.map(|other| Cause::HoldsOtherVolume { volume, other: *other }));
     if drive.has_other_files {
         causes.extend(studios_with_open_work(node).map(|studio| Cause::MayHoldWorkOf { volume, studio }));
     }
     causes
+}
+
+fn is_in_use(node: &Node, volume: &VolumeId) -> bool {
+    // Nothing here can tell whether another library still needs its volume.
+    let Some(host) = node.manifest().host_of(volume) else { return true };
+    !node.manifest().is_lost(&host)
+        && !node.is_given_up(volume)
+        && (!node.is_leaving(volume) || node.is_missed(volume))
 }
 
 /// Only the computer that a drive is plugged into knows its folders and guests. Returns whether that is another computer, and has

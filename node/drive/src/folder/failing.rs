@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use safelight_common::Notice;
@@ -50,14 +51,21 @@ impl DriveAnswer {
 }
 
 impl FsVolume {
-    /// Returns and clears the flag that a read has failed. The flag is set on a newly opened volume.
-    pub fn take_suspicion(&self) -> bool {
-        self.0.suspect.swap(false, Ordering::Relaxed)
+    /// Probes the drive if it is in use, a read has failed, a probe was requested, or the last one is older than `max_age`.
+    /// Otherwise it may sleep, and `None` is returned. A newly opened volume is always probed. Blocks.
+    pub fn probe_if_due(&self, max_age: Duration) -> Option<DriveAnswer> {
+        let is_suspect = self.0.suspect.swap(false, Ordering::Relaxed);
+        let is_in_use = self.0.calls.load(Ordering::Relaxed) > 0;
+        if !is_suspect && !is_in_use && self.0.probed_at.lock().elapsed() < max_age {
+            return None;
+        }
+        *self.0.probed_at.lock() = Instant::now();
+        Some(DriveAnswer::of(self.dir()))
     }
 
-    /// Whether file operations are in progress, so that a probe wakes no sleeping drive.
-    pub fn is_at_work(&self) -> bool {
-        self.0.calls.load(Ordering::Relaxed) > 0
+    /// Makes the next [`Self::probe_if_due`] probe the drive.
+    pub fn request_probe(&self) {
+        self.0.suspect();
     }
 }
 

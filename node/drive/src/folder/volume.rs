@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::time::SystemTime;
+use std::sync::{Arc, OnceLock};
+use std::time::{Instant, SystemTime};
 use std::{fs, io};
 
 use parking_lot::{Mutex, MutexGuard};
@@ -55,6 +55,7 @@ pub(super) struct Inner {
     pub(super) folders: Folders,
     pub(super) marker: Marker,
     pub(super) device: Device,
+    device_with_addresses: OnceLock<Device>,
     pub(super) state: Mutex<State>,
     /// One shard or batch takes its place at a time: a spinning disk would gain nothing by more.
     pub(super) placing: tokio::sync::Mutex<()>,
@@ -62,6 +63,7 @@ pub(super) struct Inner {
     pub(super) closing: CancellationToken,
     /// Something could not be read.
     pub(super) suspect: AtomicBool,
+    pub(super) probed_at: Mutex<Instant>,
     access: Mutex<Access>,
     /// Calls under way.
     pub(super) calls: AtomicUsize,
@@ -199,11 +201,13 @@ impl FsVolume {
             capacity: AtomicU64::new(marker.capacity.unwrap_or(u64::MAX)),
             marker,
             device,
+            device_with_addresses: OnceLock::new(),
             state: Mutex::new(state),
             placing: tokio::sync::Mutex::new(()),
             closing: CancellationToken::new(),
             // Nothing was read past the memory yet.
             suspect: AtomicBool::new(true),
+            probed_at: Mutex::new(Instant::now()),
             access: Mutex::new(access),
             calls: AtomicUsize::new(0),
             reserved: Arc::default(),
@@ -236,6 +240,11 @@ impl FsVolume {
     /// The device it was on when it was opened.
     pub fn device(&self) -> &Device {
         &self.0.device
+    }
+
+    /// See [`Device::with_server_addresses`]. The first call blocks.
+    pub fn device_with_addresses(&self) -> &Device {
+        self.0.device_with_addresses.get_or_init(|| self.0.device.with_server_addresses())
     }
 
     /// The volume's directory.

@@ -10,6 +10,7 @@ mod disk;
 #[cfg(any(test, target_os = "macos"))]
 mod diskutil;
 mod name;
+mod server;
 #[cfg_attr(target_os = "linux", path = "linux/mod.rs")]
 #[cfg_attr(target_os = "macos", path = "macos.rs")]
 #[cfg_attr(windows, path = "windows.rs")]

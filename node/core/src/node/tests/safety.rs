@@ -1,6 +1,7 @@
 //! The assessment of the library, and the clearance of destructive actions.
 
-use safelight_proto::record::{Leaver, Retired};
+use safelight_proto::drive_identity::{digits, server};
+use safelight_proto::record::{Leaver, NodeInfo, Retired};
 
 use super::retiring::replaced;
 use super::*;
@@ -343,6 +344,40 @@ fn a_drive_with_the_backup_folder_of_another_computer_is_not_erased() {
         scene.blocks_erasing(&world, volume(3)),
         [Cause::HoldsOtherVolume { volume: volume(3), other: volume(4) }]
     );
+}
+
+fn put_on_device(world: &mut World, n: u8, v: u8, media: Media, device: &str) {
+    let Body::Volume(info) = volume_info(v, media) else { unreachable!("a volume") };
+    let info = VolumeInfo { device: format!("disk {device}"), trust_declared: false, ..*info };
+    world.tell(n, Event::Say(vec![Body::from(info)]));
+    world.pass(2_000);
+}
+
+#[test]
+fn a_drive_that_may_serve_a_studios_share_is_not_erased() {
+    let mut world = replaced(Leaver::Volume(volume(3)));
+    let addresses = vec!["/ip4/10.0.0.5/tcp/4001".to_owned()];
+    world.tell(2, Event::Say(vec![NodeInfo { name: "nas".into(), addresses, ..NodeInfo::default() }.into()]));
+    put_on_device(&mut world, 2, 3, Media::Nas, "=vault+own");
+    let share = digits(&server("10.0.0.5"));
+    put_on_device(&mut world, 1, 9, Media::Nas, &share);
+    let cause = Cause::MayHoldOtherVolume { volume: volume(3), other: volume(9) };
+    let causes = Scene::new().blocks_erasing(&world, volume(3));
+    assert!(causes.contains(&cause), "{causes:?}");
+    put_on_device(&mut world, 1, 9, Media::Nas, &format!("=share+{share}"));
+    assert!(!Scene::new().blocks_erasing(&world, volume(3)).contains(&cause));
+}
+
+#[test]
+fn a_retired_folder_takes_the_medium_of_the_one_that_stays_on_its_drive() {
+    let mut world = three_sites();
+    put_on_device(&mut world, 1, 8, Media::Ssd, "inside");
+    put_on_device(&mut world, 1, 9, Media::Hdd, "inside");
+    let medium = |world: &World| world.node(1).topology().volume(volume(9)).map(|view| view.media);
+    assert_eq!(medium(&world), Some(Media::Hdd));
+    let retired = Retired { what: Leaver::Volume(volume(9)), retired: true };
+    world.tell(1, Event::Say(vec![Body::Retired(retired)]));
+    assert_eq!(medium(&world), Some(Media::Ssd));
 }
 
 #[test]

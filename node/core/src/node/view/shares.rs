@@ -24,9 +24,10 @@ struct Server {
     node: NodeId,
     is_vault: bool,
     sites: BTreeSet<Site>,
-    /// Names and private addresses. At another site they belong to another computer.
-    local: BTreeSet<String>,
-    global: BTreeSet<String>,
+    /// At another site they belong to another computer: many a NAS is called `nas`.
+    names: BTreeSet<String>,
+    /// They count at any site. Even a private address may be reached from there, through a VPN.
+    addresses: BTreeSet<String>,
     /// With the name that the owner gave to each one's drive.
     volumes: Vec<(VolumeId, Option<String>)>,
 }
@@ -52,7 +53,7 @@ impl Servers {
         let is_share = mounted.is_known_share || drives.contains(&any_server.as_str());
         let servers = self.0.iter().filter(|server| server.node != mounted.on).filter(|server| {
             let is_local = server.sites.contains(mounted.site);
-            has(&server.global) || is_local && (has(&server.local) || is_share && server.is_vault)
+            has(&server.addresses) || is_local && (has(&server.names) || is_share && server.is_vault)
         });
         let own_name = drive_name(mounted.device);
         let is_apart = |name: &Option<String>| own_name.is_some() && name.is_some() && *name != own_name;
@@ -79,17 +80,13 @@ impl State {
         }
         let describe = |(node, volumes)| {
             let info = manifest.node(&node);
-            let mut local = BTreeSet::new();
-            let mut global = BTreeSet::new();
-            for address in info.iter().flat_map(|info| &info.addresses).filter_map(|text| ip_of(text)) {
-                let names = if is_private(address) { &mut local } else { &mut global };
-                names.insert(digits(&server(&address.to_string())));
-            }
+            let ips = info.iter().flat_map(|info| &info.addresses).filter_map(|text| ip_of(text));
+            let addresses = ips.map(|ip| digits(&server(&ip.to_string()))).collect();
             let name = self.name_of(&node).to_lowercase();
-            local.extend(LOCAL_SUFFIXES.map(|suffix| digits(&server(&format!("{name}{suffix}")))));
+            let names = LOCAL_SUFFIXES.map(|suffix| digits(&server(&format!("{name}{suffix}")))).into();
             let mut sites = visited.get(&node).cloned().unwrap_or_default();
             sites.extend(manifest.stands_at(&node));
-            Server { node, is_vault: !self.is_studio(&node), sites, local, global, volumes }
+            Server { node, is_vault: !self.is_studio(&node), sites, names, addresses, volumes }
         };
         Servers(by_host.into_iter().map(describe).collect())
     }
@@ -108,13 +105,6 @@ fn drive_name(device: &str) -> Option<String> {
 fn ip_of(multiaddress: &str) -> Option<IpAddr> {
     let address: IpAddr = multiaddress.split('/').nth(2)?.parse().ok()?;
     (!address.is_loopback() && !multiaddress.contains("/p2p-circuit")).then_some(address)
-}
-
-fn is_private(address: IpAddr) -> bool {
-    match address {
-        IpAddr::V4(v4) => v4.is_private() || v4.is_link_local(),
-        IpAddr::V6(v6) => v6.is_unicast_link_local(),
-    }
 }
 
 #[cfg(test)]
@@ -166,7 +156,9 @@ mod tests {
             (Role::Studio, "studio", "10.0.0.5", "diskstation.local", true),
             (Role::Vault, "office", "100.64.0.5", "100.64.0.5", true),
             (Role::Studio, "studio", "10.0.0.6", "10.0.0.5", false),
-            (Role::Vault, "office", "10.0.0.5", "10.0.0.5", false),
+            (Role::Vault, "office", "10.0.0.5", "10.0.0.5", true),
+            (Role::Vault, "office", "10.0.0.5", "10.0.0.6", false),
+            (Role::Vault, "office", "10.0.0.5", "diskstation.local", false),
         ] {
             let mut fixture = beside(role, site, address);
             put_on(&mut fixture, STUDIO, Media::Nas, &share_of(mounted_from));

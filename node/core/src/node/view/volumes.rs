@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::{BucketInfo, Grace, Leaver, Roll, VolumeInfo};
-use safelight_proto::vocabulary::{Role, Site};
+use safelight_proto::vocabulary::{Media, Role, Site};
 
 use super::sightings::Observations;
 use crate::manifest::GIVEN_UP;
 use crate::node::facts::pool::{Inputs, Pool, VolumeStatus};
 use crate::node::state::State;
-use crate::place::{Topology, VolumeView};
+use crate::place::{Topology, VolumeView, drives_of};
 
 /// Shards on a removable volume that lies somewhere unmounted count so long after they were last verified, milliseconds.
 pub const TRUST_PERIOD_MS: u64 = 180 * 24 * 3_600_000;
@@ -192,13 +192,28 @@ impl State {
             also_at,
             same_drive_as,
             maybe_same_drive_as,
-            media: info.media,
+            media: self.medium_of(host, info),
             free: if takes { free_on(info) } else { 0 },
             used: if takes { info.capacity.saturating_sub(free_on(info)) } else { 0 },
             domain: Some(info.device.clone()).filter(|device| !device.is_empty()),
             host: Some(info.host.clone()).filter(|host| !host.is_empty() && !travels),
             trust_declared: info.trust_declared,
         })
+    }
+
+    /// A leaving volume takes the medium of one that stays on the same drive, so that retiring a mislabelled folder corrects the label.
+    fn medium_of(&self, host: NodeId, info: &VolumeInfo) -> Media {
+        if info.trust_declared || !self.is_leaving(&info.volume) {
+            return info.media;
+        }
+        let mut known = drives_of(&info.device);
+        known.retain(|drive| !drive.is_empty() && !drive.starts_with('?'));
+        let staying = self.manifest().each_volume().find(|(other_host, other)| {
+            *other_host == host
+                && !self.is_leaving(&other.volume)
+                && drives_of(&other.device).iter().any(|drive| known.contains(drive))
+        });
+        staying.map_or(info.media, |(_, other)| other.media)
     }
 
     /// Every site that a member or a volume is at.

@@ -1,6 +1,7 @@
 //! Volumes that are lost with several sites.
 
 use proptest::prelude::*;
+use safelight_proto::drive_identity::{ANY_SERVER, digits};
 
 use super::*;
 use crate::place::evaluate_roll;
@@ -88,6 +89,11 @@ fn volumes_of_two_computers_on_one_drive_or_server_count_as_one() {
     let share = on(1, "studio", Media::Nas, "server");
     assert_eq!(drives([share.clone(), on(2, "studio", Media::Nas, "server")]), 1);
     assert_eq!(drives([share.clone(), on(2, "studio", Media::Nas, "another")]), 2);
+    let unknown = format!("alias+?{}", digits(ANY_SERVER));
+    assert_eq!(drives([share.clone(), on(2, "studio", Media::Nas, &unknown)]), 1);
+    let named =
+        [on(1, "studio", Media::Nas, "=a+server"), on(2, "studio", Media::Nas, &format!("=b+{unknown}"))];
+    assert_eq!(drives(named), 2);
     let elsewhere = on(2, "friend", Media::Nas, "server");
     assert_eq!(drives([share.clone(), elsewhere.clone()]), 2);
     let same_drive_as = [share.id].into();

@@ -91,8 +91,8 @@ pub async fn asked_at<T>(asked_ms: u64, work: impl Future<Output = T>) -> T {
     ASKED_MS.scope(ASKED_MS.try_with(|outer| *outer).unwrap_or(asked_ms), work).await
 }
 
-/// Checks all drives within reach before a card is formatted or anything else is destroyed. The checks begin after this call, and
-/// look for every shard's file.
+/// Checks all drives within reach before a card is formatted or anything else is destroyed. The checks begin after this call, read
+/// from each drive itself, and look for every shard's file.
 pub async fn refresh_fully(engine: &Arc<Engine>) -> DriveCheck {
     let need = Need::New(Depth::Files);
     let (has_ended, mut late) =
@@ -185,6 +185,10 @@ async fn own_drives(engine: &Arc<Engine>, need: Need, timeout: Duration) -> bool
 
 /// A volume that has lost files is closed, so it counts for no card. Its next check opens it again.
 async fn check(engine: Arc<Engine>, id: VolumeId, depth: Depth) {
+    // The page cache would answer everything below, also for a drive that has died.
+    if let Some(volume) = engine.volumes.get(&id).filter(|_| depth == Depth::Files) {
+        volume.request_probe();
+    }
     // Only a node that is stopping fails.
     let _ = super::check(Arc::clone(&engine), id).await;
     let Some(volume) = engine.volumes.get(&id).filter(|_| depth == Depth::Files) else { return };

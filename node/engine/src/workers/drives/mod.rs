@@ -206,13 +206,11 @@ async fn still_ours(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Result<(), 
     let (open, home) = (Arc::clone(volume), engine.volumes.home(&id));
     let checked = engine.volumes.ask(&id, move || {
         open.check()?;
-        if open.is_at_work() | open.take_suspicion() {
-            match DriveAnswer::of(open.dir()) {
-                DriveAnswer::Reads => {}
-                DriveAnswer::Dead(why) => return Err(Unavailable::Dead(why).into()),
-                DriveAnswer::Away(why) => {
-                    return Err(Unavailable::Gone { path: open.dir().to_owned(), why }.into());
-                }
+        match open.probe_if_due(timing().drive_probe) {
+            None | Some(DriveAnswer::Reads) => {}
+            Some(DriveAnswer::Dead(why)) => return Err(Unavailable::Dead(why).into()),
+            Some(DriveAnswer::Away(why)) => {
+                return Err(Unavailable::Gone { path: open.dir().to_owned(), why }.into());
             }
         }
         // It was found elsewhere, and now the drive is back in its own place: what was found is a copy of it.

@@ -63,9 +63,12 @@ pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool, is
 pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Result<(), Stopped> {
     let checked_ms = wall_millis();
     let measured = Arc::clone(volume);
-    let measure = move || (measured.usage(), FsVolume::identify(measured.dir(), measured.id()));
+    let measure = move || {
+        let device = measured.device_with_addresses().clone();
+        (device, measured.usage(), FsVolume::identify(measured.dir(), measured.id()))
+    };
     // Its own site and the name of its drive may have been given to it since it was opened.
-    let Some((Ok(usage), Ok(Marker { site, carried_to, drive, .. }))) =
+    let Some((device, Ok(usage), Ok(Marker { site, carried_to, drive, .. }))) =
         engine.volumes.ask(&volume.id(), measure).await
     else {
         // It was pulled just now. The next check says so, and needs the site in its record.
@@ -86,7 +89,7 @@ pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Resu
         free: usage.room.min(capacity),
         site,
         carried_to,
-        device: volume.device().identity(drive.as_ref()),
+        device: device.identity(drive.as_ref()),
         host: host().chars().take(limit::DEVICE_BYTES / 4).collect(),
         trust_declared: engine.trust_declared,
         since: marker.made,
