@@ -232,6 +232,7 @@ fn the_owner_is_asked_about_a_computer_of_another_place_on_her_network() {
         lan.ask("studio", &words!["moved", "nas", answer]).done();
         assert!(!is_asked(), "{answer}");
         lan.ask("studio", &words!["moved", "nas"]).done();
-        assert!(is_asked(), "it has not left the network");
+        // If only the NAS has discovered the studio, it takes a message from there to record the meeting again.
+        lan.until("studio", "it has not left the network", |_| is_asked());
     }
 }

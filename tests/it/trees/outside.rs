@@ -35,6 +35,8 @@ fn a_job_on_an_unprotected_drive_counts_from_its_first_edit_until_it_is_protecte
         write(&top, "RAW/2.jpg", &photo(2));
         write(&top, "RAW/1.xmp", b"3 stars");
     }
+    // A search that ran while this folder was being created would name its parent instead.
+    write(&point, "Jobs/Tagged/Okafor/1.jpg", &photo(1));
     write(&point, "DCIM/100CANON/1.jpg", &photo(1));
     write(&point, "DCIM/100CANON/9.jpg", &photo(9));
     write(&point, "Downloads/1.jpg", &photo(1));

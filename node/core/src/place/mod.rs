@@ -10,8 +10,9 @@
 //! the rule and nothing else, so that a mistake of the one is not repeated by the other.
 
 // What there is, and how it fails together.
+mod same_drive;
 mod topology;
-pub(crate) use topology::drives_of;
+pub(crate) use same_drive::drives_of;
 pub use topology::{Collision, Topology, VolumeView};
 
 mod loss;
