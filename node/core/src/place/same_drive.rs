@@ -84,7 +84,8 @@ pub(crate) fn drives_of(domain: &str) -> Vec<&str> {
 
 /// Makes one group of those of `one` and `other`, named by its lowest member.
 pub(super) fn join(group: &mut [usize], one: usize, other: usize) {
-    let (into, from) = (group[one].min(group[other]), group[one].max(group[other]));
+    let into = group[one].min(group[other]);
+    let from = group[one].max(group[other]);
     if into != from {
         group.iter_mut().filter(|g| **g == from).for_each(|g| *g = into);
     }
