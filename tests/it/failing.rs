@@ -57,11 +57,12 @@ fn a_drive_that_died_counts_no_longer_and_is_made_good() {
 }
 
 /// A studio whose safe shoot needs a USB drive that has just died, with everything still in the page cache.
-fn with_unnoticed_dead_drive() -> Option<(MortalDrive, Cluster)> {
+fn with_unnoticed_dead_drive(prepare: fn(&mut MortalDrive)) -> Option<(MortalDrive, Cluster)> {
     let mut cluster = Cluster::new();
     let drive = MortalDrive::mount(&cluster.place("sectors"), 256 << 20, cluster.volume("studio", "usb"));
-    let drive =
+    let mut drive =
         drive.map_err(|why| skip(&["loop"], format!("no drive can be made that dies: {why}"))).ok()?;
+    prepare(&mut drive);
     cluster.found("studio", &["ssd", "usb"]);
     cluster.ask("studio", &words!["rule", "set", "2-1-0"]).done();
     handful(&cluster.place("card"), 502);
@@ -78,14 +79,25 @@ fn clears_card(cluster: &Cluster, timeout: &str) -> bool {
 
 #[test]
 fn a_card_is_not_cleared_by_a_drive_that_died_while_idle() {
-    let Some((_drive, cluster)) = with_unnoticed_dead_drive() else { return };
+    let Some((_drive, cluster)) = with_unnoticed_dead_drive(|_| ()) else { return };
     assert!(!clears_card(&cluster, "10s"));
 }
 
 #[test]
 fn a_drive_that_died_while_idle_is_noticed_without_being_used() {
-    let Some((_drive, cluster)) = with_unnoticed_dead_drive() else { return };
+    let Some((_drive, cluster)) = with_unnoticed_dead_drive(|_| ()) else { return };
     cluster.until("studio", "the shoot is not called safe", |status| status["verdict"] != "safe");
+}
+
+#[test]
+fn a_dead_drive_whose_disk_is_hidden_is_not_taken_for_unplugged() {
+    let Some((_drive, mut cluster)) = with_unnoticed_dead_drive(MortalDrive::hide_disk) else { return };
+    let is_reported =
+        |status: &Value| status["verdict"] != "safe" && crate::support::warns(status, "has failed");
+    cluster.until("studio", "the drive is reported as failed", is_reported);
+    cluster.stop("studio");
+    cluster.start("studio");
+    cluster.until("studio", "the drive is still reported as failed", is_reported);
 }
 
 #[test]

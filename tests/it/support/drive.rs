@@ -62,6 +62,13 @@ impl MortalDrive {
         self.make_file_system(bytes).expect("formatted");
     }
 
+    /// Hides the disk below it, as a container can: the system then knows its image only by a name that was deleted.
+    pub fn hide_disk(&mut self) {
+        let hidden = self.image.with_extension("hidden");
+        fs::hard_link(&self.image, &hidden).expect("a second name");
+        fs::remove_file(std::mem::replace(&mut self.image, hidden)).expect("ours");
+    }
+
     /// No sector of it can be read or written any more.
     pub fn die(&self) {
         let image = File::options().write(true).open(&self.image).expect("an image");

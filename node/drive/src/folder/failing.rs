@@ -8,6 +8,7 @@ use std::{fs, io};
 use safelight_common::Notice;
 use safelight_platform::device::Device;
 use safelight_platform::fs::direct::{is_fault_of_medium, read_start};
+use safelight_proto::vocabulary::Media;
 
 use super::marker::{self, Folders};
 use super::volume::{FsVolume, Inner};
@@ -20,15 +21,23 @@ const TRIED: usize = 8;
 pub enum DriveAnswer {
     /// At least one read succeeded.
     Reads,
-    /// The drive is plugged in and every read failed, with this error.
+    /// Every read failed with this error, and nothing suggests that the drive was unplugged.
     Dead(Notice),
     /// Reads fail, but the drive may just be unplugged, or its server off.
     Away(Notice),
 }
 
 impl DriveAnswer {
+    /// Whether any file of the volume in `dir` can be read. Blocks.
+    pub fn reads(dir: &Path) -> bool {
+        Self::of(dir, false) == Self::Reads
+    }
+
     /// Reads the beginning of a few files of the volume in `dir`. Blocks.
-    pub fn of(dir: &Path) -> Self {
+    ///
+    /// An unplugged drive that is still mounted fails like a dead one, except that its disk has vanished from the system.
+    /// `was_unseen` says that its disk was not visible while it worked either, as in some containers. Then it counts as dead.
+    pub fn of(dir: &Path, was_unseen: bool) -> Self {
         let folders = Folders::of(dir);
         let shards = fs::read_dir(folders.shards()).into_iter().flatten().flatten();
         let tried = std::iter::once(marker::file(dir)).chain(shards.take(TRIED).map(|entry| entry.path()));
@@ -44,7 +53,9 @@ impl DriveAnswer {
         }
         let Some(why) = failure else { return Self::Reads };
         match Device::of(dir) {
-            Ok(device) if device.is_plugged_in() => Self::Dead(why),
+            Ok(device) if device.media != Some(Media::Nas) && (was_unseen || !device.is_unseen()) => {
+                Self::Dead(why)
+            }
             _ => Self::Away(why),
         }
     }
@@ -60,7 +71,7 @@ impl FsVolume {
             return None;
         }
         *self.0.probed_at.lock() = Instant::now();
-        Some(DriveAnswer::of(self.dir()))
+        Some(DriveAnswer::of(self.dir(), self.device().is_unseen()))
     }
 
     /// Makes the next [`Self::probe_if_due`] probe the drive.

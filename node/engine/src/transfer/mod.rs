@@ -236,7 +236,7 @@ pub async fn open_shard(
 /// at all no shard is bad by itself: whoever looks after the drives finds out whether it died or is only out.
 pub async fn set_aside(engine: &Engine, volume: &FsVolume, hash: Hash) -> bool {
     let dir = volume.dir().to_owned();
-    if engine.volumes.ask(&volume.id(), move || DriveAnswer::of(&dir)).await != Some(DriveAnswer::Reads) {
+    if engine.volumes.ask(&volume.id(), move || DriveAnswer::reads(&dir)).await != Some(true) {
         engine.volumes.changed.raise();
         return false;
     }

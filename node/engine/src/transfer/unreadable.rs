@@ -35,7 +35,7 @@ pub(super) async fn after_failed_send(engine: &Engine, volume: &FsVolume, hash: 
 pub(crate) async fn withdraw_unreadable(engine: &Engine, volume: &FsVolume, hash: Hash, error: &DriveError) {
     // If the whole drive fails, its check finds out whether it has died or is only unplugged.
     let dir = volume.dir().to_owned();
-    if engine.volumes.ask(&volume.id(), move || DriveAnswer::of(&dir)).await != Some(DriveAnswer::Reads) {
+    if engine.volumes.ask(&volume.id(), move || DriveAnswer::reads(&dir)).await != Some(true) {
         return engine.volumes.changed.raise();
     }
     if let Ok(hashes) = volume.mark_unreadable(hash, error).await {

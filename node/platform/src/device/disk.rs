@@ -114,7 +114,7 @@ mod tests {
             drives(&c) == drives(&d) && drives(&c).is_disjoint(&drives(&e)) && drives(&mirror).len() == 2
         );
         assert_eq!(drives(&on(9, &[&Disk { name: "7".to_owned(), ..one }])), drives(&c));
-        assert!(c.is_known() && c.is_plugged_in() && c.media == Some(Media::Ssd));
+        assert!(c.is_known() && !c.is_unseen() && c.media == Some(Media::Ssd));
     }
 
     #[test]
@@ -133,7 +133,7 @@ mod tests {
             vec![disk("0", Link::BuiltIn, None, None)],
         ] {
             let device = Device::on_disks(1, &disks);
-            assert!(device.identity(None) == "disk ?" && !device.is_plugged_in(), "{disks:?}");
+            assert!(device.identity(None) == "disk ?" && device.is_unseen(), "{disks:?}");
         }
     }
 

@@ -69,9 +69,9 @@ impl Device {
         sys::device_of(path)
     }
 
-    /// Whether its disks were certain to be plugged in when it was looked at. Nothing tells it of a server's.
-    pub fn is_plugged_in(&self) -> bool {
-        !self.unseen && self.media != Some(Media::Nas)
+    /// Whether a disk below it could not be found when it was looked at.
+    pub fn is_unseen(&self) -> bool {
+        self.unseen
     }
 
     /// Whether it can be told from the other drives of this computer.
@@ -107,6 +107,11 @@ impl Device {
             || !self.disks.is_disjoint(&other.disks)
             || unique.any(|drive| other.drives.contains(drive))
     }
+}
+
+/// Like [`Device::is_unseen`], for a saved [`Device::identity`].
+pub fn is_unseen(identity: &str) -> bool {
+    identity.strip_prefix(DRIVES).is_some_and(|drives| drives.split('+').any(|drive| drive == "?"))
 }
 
 /// The weakest medium of several: a mirror of an SSD and a USB stick is as good as the stick.

@@ -8,7 +8,7 @@ use safelight_common::clutter::{is_clutter, is_system_folder};
 use safelight_common::{RawPath, blocking};
 use safelight_drive::volumes::mounts::{BACKUP_SEARCH_DEPTH, drive_of, is_put_aside, volumes_on};
 use safelight_drive::{FsVolume, Unavailable};
-use safelight_platform::device::{Device, file_system_id};
+use safelight_platform::device::{Device, file_system_id, is_unseen};
 use safelight_platform::fs::file::is_mount;
 use safelight_platform::path::canonical;
 use safelight_proto::id::VolumeId;
@@ -115,6 +115,11 @@ pub(super) async fn remember(engine: &Engine, volume: &FsVolume) {
     {
         tracing::warn!(volume = %id, %error, "a volume's drive is noted when it is next opened");
     }
+}
+
+/// Whether the disk below a volume was not visible when the volume was last open.
+pub(super) fn was_unseen(engine: &Engine, id: VolumeId) -> bool {
+    LastSeen::of(engine, id).is_some_and(|last| is_unseen(&last.device))
 }
 
 /// The device identity that a volume of this computer has in its record, if one is on the file system with this id.

@@ -248,10 +248,12 @@ fn silent(path: PathBuf) -> DriveError {
 /// is looked for again once it was unplugged.
 async fn seek(engine: &Arc<Engine>, id: VolumeId) -> Result<(), Stopped> {
     let Some(home) = engine.volumes.home(&id).filter(|_| !engine.volumes.is_dead(&id)) else { return Ok(()) };
-    let (folder, failed) = (home.clone(), engine.volumes.has_failed(&id));
+    let folder = home.clone();
+    let failed = engine.volumes.has_failed(&id);
+    let was_unseen = erased::was_unseen(engine, id);
     let look = move || match FsVolume::identify(&folder, id) {
         Ok(_) if !failed => Ok(()),
-        found => match DriveAnswer::of(&folder) {
+        found => match DriveAnswer::of(&folder, was_unseen) {
             DriveAnswer::Dead(why) => Err(Unavailable::Dead(why).into()),
             _ => found.map(drop).map_err(DriveError::from),
         },
