@@ -129,7 +129,11 @@ fn recognize_drive(last: &Place, path: &Path) -> Sameness {
     if last.drive_id.is_some() && !last.is_share {
         return compare_drive(last, path);
     }
-    let is_same_disk = |device: Device| device.is_known() && Some(device.identity(None)) == last.device;
+    // Earlier versions recorded a share without its server's addresses.
+    let is_recorded = |device: &Device| Some(device.identity(None)) == last.device;
+    let is_same_disk = |device: Device| {
+        device.is_known() && (is_recorded(&device) || is_recorded(&device.with_server_addresses()))
+    };
     match Sameness::of_births(last.drive_born_ns, born_ns(drive_of(path))) {
         Sameness::Unknown if Device::of(path).is_ok_and(is_same_disk) => Sameness::Same,
         by_birth => by_birth,
@@ -158,7 +162,8 @@ fn compare_birth(last: &Place, top: &Path, drive: Sameness) -> Sameness {
 
 /// The present identity of the disks below `top`, as volumes have it in their records.
 pub fn device_of(top: &Path) -> String {
-    Device::of(top).map_or_else(|_| UNKNOWN_DEVICE.into(), |device| device.identity(None))
+    Device::of(top)
+        .map_or_else(|_| UNKNOWN_DEVICE.into(), |device| device.with_server_addresses().identity(None))
 }
 
 /// Searches the external drive or share of `place` for backup folders.
