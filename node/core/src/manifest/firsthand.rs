@@ -52,8 +52,7 @@ impl Manifest {
 
     /// Whether anybody's record of a coding has the hash of the shard at `index`.
     pub fn lists_shard(&self, roll: &RollId, coding: &CodingId, index: u8) -> bool {
-        self.of_roll(roll, |key| matches!(key, Key::Coding(_, id, _) if id == coding))
-            .any(|entry| matches!(&entry.body, Body::Coding(said) if usize::from(index) < said.shards.len()))
+        self.coding_records(roll, coding).any(|said| usize::from(index) < said.shards.len())
     }
 
     /// The records of `roll` by a former member, which nobody adopted.

@@ -25,6 +25,7 @@ use index::Index;
 
 mod archived;
 mod change;
+mod codings;
 mod concurrent;
 mod cut_off;
 mod drill;
@@ -42,6 +43,7 @@ mod trash;
 mod view;
 
 pub use change::{Change, Merged};
+pub(crate) use codings::{completes, is_same_roll};
 pub use drill::*;
 pub use erased::receipt;
 pub use lineage::*;

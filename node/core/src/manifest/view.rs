@@ -172,61 +172,11 @@ impl Manifest {
         (standing.id == entry.id).then_some((roll, entry.author))
     }
 
-    /// The codings of `roll` that count: those by its own author, and those by studios. Who completes a coding says it
-    /// anew with more shards; the longest list stands. One that says otherwise of what is known is no completion: the
-    /// members' words go before those of who was removed, and the author's before others'.
-    pub fn codings(&self, roll: &RollId) -> BTreeMap<CodingId, &Coding> {
-        self.chosen_codings(roll, |_| true)
-    }
-
-    fn chosen_codings(
-        &self,
-        roll: &RollId,
-        chosen: impl Fn(&CodingId) -> bool,
-    ) -> BTreeMap<CodingId, &Coding> {
-        let author = self.roll(roll).map(|(_, author)| author);
-        // A studio's word that was adopted is a studio's.
-        let studio = |author: &NodeId| self.members().ever(author).is_some_and(|m| m.role == Role::Studio);
-        // A witness can displace a removed author without knowing of its latest shards. That author's adopted codings still count.
-        let was_author = |node: &NodeId| {
-            self.members().get(node).is_none() && self.get(&Key::Roll(*roll, *node)).is_some()
-        };
-        let may = |entry: &&Entry| {
-            Some(entry.author) == author || studio(&entry.author) || was_author(&entry.author)
-        };
-        let said = self.of_roll(roll, |key| matches!(key, Key::Coding(_, coding, _) if chosen(coding)));
-        let mut said: Vec<&Entry> = said.filter(may).collect();
-        if said.len() > 1 {
-            said.sort_by_key(|e| {
-                (self.members().get(&e.author).is_none(), Some(e.author) != author, e.rank())
-            });
-        }
-        let mut codings: BTreeMap<CodingId, &Coding> = BTreeMap::new();
-        for entry in said {
-            let Body::Coding(coding) = &entry.body else { continue };
-            let standing = codings.entry(coding.coding).or_insert(coding);
-            let same = (standing.k, standing.unit, standing.shard_bytes)
-                == (coding.k, coding.unit, coding.shard_bytes);
-            if same
-                && coding.shards.len() > standing.shards.len()
-                && coding.shards.starts_with(&standing.shards)
-            {
-                *standing = coding;
-            }
-        }
-        codings
-    }
-
     /// When another than its host last found that `volume` holds what it says, of any roll.
     pub fn last_proven(&self, volume: &VolumeId) -> Option<Hlc> {
         let host = self.host_of(volume)?;
         let said = self.index.proven.range((*volume, LOW_NODE)..=(*volume, HIGH_NODE));
         said.filter(|((_, by), _)| *by != host).map(|(_, at)| *at).max()
-    }
-
-    /// One coding of `roll`.
-    pub fn coding(&self, roll: &RollId, coding: &CodingId) -> Option<&Coding> {
-        self.chosen_codings(roll, |other| other == coding).remove(coding)
     }
 
     /// Where the shards of `roll` are wanted: the latest word of any member, who may all be its caretaker. It is a wish:

@@ -147,7 +147,7 @@ impl Writer<'_> {
                 self.manifest.roll(&roll.roll).is_none()
                     && !self.can_be_undone(&entry.body, &entry.author, &BTreeSet::new())
             }
-            Body::Coding(said) => !self.manifest.shards_needed(&said.roll).contains_key(&said.coding),
+            Body::Coding(said) => self.is_needed(said),
             _ => false,
         };
         let records: Vec<Record> = fallen.iter().filter(kept).filter_map(Entry::adoptable).collect();

@@ -2,13 +2,14 @@
 //! publish them anew. So a node that holds shards of the roll and sees them changed publishes the original again under its own
 //! name. While the thief belongs to the library its version counts; once it is shut out, the witnesses' version does.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, RollId};
 use safelight_proto::journal::is_journal;
-use safelight_proto::record::{Body, Coding, Hlc, Record, Roll};
+use safelight_proto::record::{Body, Coding, Hlc, Record};
 use safelight_proto::vocabulary::Role;
 
+use crate::manifest::{completes, is_same_roll};
 use crate::node::state::Writer;
 
 /// The roll and coding records of one roll, with their timestamps.
@@ -54,17 +55,40 @@ impl Writer<'_> {
         }
     }
 
-    /// Publishes the `fallen` rolls under this vault's name. It may not adopt them, and perhaps no studio has heard of them.
+    /// Whether a coding whose author was removed would be lost unless this node publishes it again. One that another record
+    /// contradicts may be a thief's.
+    pub(super) fn is_needed(&self, fallen: &Coding) -> bool {
+        let others = Vec::from_iter(self.manifest.coding_records(&fallen.roll, &fallen.coding));
+        // A witness's coding can arrive before its roll record, or without being able to count.
+        others.is_empty()
+            || self.manifest.coding(&fallen.roll, &fallen.coding).is_none()
+                && others.iter().all(|other| completes(other, fallen))
+    }
+
+    /// Publishes the `fallen` rolls and codings under this vault's name. It may not adopt them, and perhaps no studio has heard of them.
     /// Their shards may be elsewhere, or on a drive that is unplugged. A journal counts only from a studio.
     pub(super) fn republish(&mut self, fallen: Vec<Record>) {
-        let rolls = fallen.iter().filter_map(|record| match &record.body {
-            Body::Roll(roll) if !is_journal(roll.shoot) => Some(roll.roll),
-            _ => None,
-        });
-        let rolls: BTreeSet<RollId> = rolls.collect();
+        let mut by_roll: BTreeMap<RollId, Words> = BTreeMap::new();
         for record in fallen {
-            if record.key().roll().is_some_and(|roll| rolls.contains(roll)) {
-                self.say_as_of(record.hlc.following(), record.body);
+            let Some(roll) = record.key().roll().copied() else { continue };
+            by_roll.entry(roll).or_default().push((record.hlc.following(), record.body));
+        }
+        for (roll, mut words) in by_roll {
+            let has_spoken = self.manifest.roll_authors(&roll).contains(&self.id());
+            let is_known = self.manifest.roll(&roll).is_some();
+            if is_known && !self.manifest.relies_on_witnesses(&roll) {
+                continue;
+            }
+            // Somebody else kept the roll without this coding. A vault's coding counts only beside its own roll record.
+            if is_known && !has_spoken {
+                words.splice(..0, self.words_on(&roll));
+            }
+            let published = words.iter().find_map(|(_, body)| match body {
+                Body::Roll(roll) => Some(&**roll),
+                _ => None,
+            });
+            if published.or(self.manifest.body(&roll)).is_some_and(|roll| !is_journal(roll.shoot)) {
+                words.into_iter().for_each(|(at, body)| self.say_as_of(at, body));
             }
         }
     }
@@ -104,21 +128,16 @@ fn agree(words: &Words, others: &Words) -> bool {
     let is_said = |word: &Body| {
         others.iter().any(|(_, other)| match (word, other) {
             (Body::Coding(old), Body::Coding(new)) => completes(new, old) || completes(old, new),
-            // A witness of an earlier version leaves the rank out.
-            (Body::Roll(old), Body::Roll(new)) => {
-                Roll { archive_rank: new.archive_rank, ..(**old).clone() } == **new
-            }
+            (Body::Roll(old), Body::Roll(new)) => is_same_roll(old, new),
             _ => word == other,
         })
     };
     words.iter().all(|(_, word)| is_said(word))
 }
 
-/// Whether `new` is `old` with more shards, or the same.
-fn completes(new: &Coding, old: &Coding) -> bool {
-    new.shards.starts_with(&old.shards) && Coding { shards: old.shards.clone(), ..new.clone() } == *old
-}
-
 fn owned(words: Vec<(Hlc, &Body)>) -> Words {
     words.into_iter().map(|(at, body)| (at, body.clone())).collect()
 }
+
+#[cfg(test)]
+mod tests;
