@@ -53,6 +53,7 @@ pub struct RelianceDoc {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum RelianceKind {
+    /// A computer or a bucket.
     Node,
     Volume,
     /// The drive with the originals in a folder.
@@ -208,6 +209,8 @@ pub fn reliance(
     for Reliance { on, until_ms } in assessment.reliance() {
         let (kind, name) = match on {
             Silent::Computer(id) => (RelianceKind::Node, node.name_of(id)),
+            // A bucket cannot be plugged in.
+            Silent::Drive(id) if node.bucket(id).is_some() => (RelianceKind::Node, node.drive_name(id)),
             Silent::Drive(id) => (RelianceKind::Volume, drive_name(node, local, id)),
             Silent::Folder(folder) => {
                 (RelianceKind::Folder, gathered.folders.paths[*folder].display().to_string())
