@@ -208,7 +208,7 @@ pub struct Shared {
     pub(crate) is_here: AtomicBool,
     /// The folder was not found, although its drive, or another in that drive's place, was mounted.
     pub(crate) is_gone: AtomicBool,
-    /// When the folder was last found, its file system had no times of change.
+    /// When the folder was last found, its file system was not known to have times of change.
     pub(crate) hides_edits: AtomicBool,
     /// The sample files of the last search for the renamed folder. Cleared when they are back at its path.
     pub(crate) sought: Mutex<Tree>,

@@ -4,8 +4,11 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::time::Instant;
 
 use rustix::process::{Pid, Signal, kill_process};
+
+use super::cluster::DEADLINE;
 
 /// Runs a command of the system and gives what it prints.
 pub fn system(program: &str, args: &[&str]) -> Result<String, String> {
@@ -100,21 +103,41 @@ pub struct Share {
 impl Share {
     /// Serves `folder` at a folder that is made for it.
     pub fn mount(folder: &Path, at: PathBuf) -> Result<Self, String> {
+        let mut bindfs = Command::new("bindfs");
+        bindfs.arg("-f");
+        Self::serve(bindfs, folder, at)
+    }
+
+    /// Like [`Self::mount`], but the mount table names a server, and files have no time of change, as on SFTP and Samba.
+    pub fn mount_without_change_times(folder: &Path, at: PathBuf) -> Result<Self, String> {
+        let mut rclone = Command::new("rclone");
+        rclone.args([
+            "mount",
+            "--config=/dev/null",
+            "--devname=127.0.0.1:/share",
+            "--dir-cache-time=0",
+            "--attr-timeout=0",
+        ]);
+        Self::serve(rclone, folder, at)
+    }
+
+    fn serve(mut command: Command, folder: &Path, at: PathBuf) -> Result<Self, String> {
         fs::create_dir(&at).map_err(|error| error.to_string())?;
-        let mut serve = Command::new("bindfs");
-        serve.arg("-f").args([folder, &at]).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        let server = serve.spawn().map_err(|error| format!("bindfs: {error}"))?;
+        let program = command.get_program().display().to_string();
+        command.args([folder, &at]).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        let server = command.spawn().map_err(|error| format!("{program}: {error}"))?;
         let mut share = Self { at, server };
-        for _ in 0..100 {
+        let deadline = Instant::now() + DEADLINE;
+        while Instant::now() < deadline {
             if system("mountpoint", &["-q", text(&share.at)]).is_ok() {
                 return Ok(share);
             }
             if let Ok(Some(ended)) = share.server.try_wait() {
-                return Err(format!("bindfs: {ended}"));
+                return Err(format!("{program}: {ended}"));
             }
             std::thread::sleep(std::time::Duration::from_millis(50));
         }
-        Err("bindfs serves nothing".into())
+        Err(format!("{program} serves nothing"))
     }
 
     fn signal(&self, signal: Signal) {

@@ -207,20 +207,40 @@ fn an_edit_that_exfat_hides_is_found_by_the_regular_check_under_any_rule() {
     let mut cluster = Cluster::easily_safe();
     let point = cluster.place("media/T7");
     let Some(_drive) = Plugged::at(&point, &cluster.place("image"), "exfat") else { return };
-    save_keeping_date(&point, b"3 stars");
+    assert_hidden_edit_is_found(&mut cluster, &point, &point);
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn an_edit_that_a_share_hides_is_found_by_the_regular_check_under_any_rule() {
+    let mut cluster = Cluster::easily_safe();
+    let served = cluster.place("served");
+    let point = cluster.place("share");
+    fs::create_dir(&served).expect("made");
+    let _share = match crate::support::drive::Share::mount_without_change_times(&served, point.clone()) {
+        Ok(share) => share,
+        Err(why) => return crate::skip::skip(&["fuse"], why),
+    };
+    assert_hidden_edit_is_found(&mut cluster, &point, &served);
+}
+
+/// Protects `point`, which shows the files that are `stored_in` a folder, and changes one of them without its size or date.
+#[cfg(target_os = "linux")]
+fn assert_hidden_edit_is_found(cluster: &mut Cluster, point: &std::path::Path, stored_in: &std::path::Path) {
+    save_keeping_date(stored_in, b"3 stars");
     cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
-    until_files(&cluster, "Adams", 1);
+    until_files(cluster, "Adams", 1);
     cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
     // A scan in the middle of the save would see another date.
     cluster.stop("studio");
-    save_keeping_date(&point, b"5 stars");
+    save_keeping_date(stored_in, b"5 stars");
     cluster.start("studio");
     cluster.ask("studio", &words!["config", "scrub.period", "2s"]).done();
     cluster.until("studio", "she is asked", |status| {
         status["verdict"] == "at-risk" && status["not_backed_up"].to_string().contains("1.xmp")
     });
     cluster.ask("studio", &words!["watch", "accept", point]).done();
-    until_files(&cluster, "Adams", 2);
+    until_files(cluster, "Adams", 2);
 }
 
 #[cfg(target_os = "linux")]

@@ -292,7 +292,9 @@ impl Folder {
         }
         self.shared.is_here.store(true, Ordering::Relaxed);
         if has_returned {
-            let hides_edits = !keeps_change_times(&mounted.drive.top).unwrap_or(false);
+            // SFTP has no time of change, and Samba reports the time of modification in its place.
+            let hides_edits =
+                mounted.place.is_share || !keeps_change_times(&mounted.drive.top).unwrap_or(false);
             if self.shared.hides_edits.swap(hides_edits, Ordering::Relaxed) != hides_edits {
                 self.library.watches.recorded.raise();
             }
