@@ -1,4 +1,4 @@
-//! Only a computer itself knows its folders and guests. While it, or one of its drives, is being retired, it reports to the others
+//! Only a computer itself knows its folders and guests. While it or a drive is being retired, it reports to the others
 //! whether any of those are still needed.
 
 use std::collections::BTreeSet;
@@ -6,15 +6,17 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use safelight_common::{Failure, Signal, timing};
+use safelight_core::node::Node;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_engine::workers::housekeeping::{publish_backlog, publish_erasable};
 use safelight_library::workers;
+use safelight_proto::id::VolumeId;
 use safelight_proto::record::Leaver;
 
 use crate::app::App;
 use crate::guests::document::GuestsDoc;
 use crate::links::recall;
-use crate::overview::leavers::KEPT_FOR_OWN_ORIGINALS;
+use crate::overview::leavers::{KEPT_BY_OTHER_COMPUTER, KEPT_FOR_OWN_ORIGINALS};
 use crate::status::{Shoots, snapshot};
 use crate::takeover::handover::Handover;
 use crate::takeover::unlisted;
@@ -72,7 +74,7 @@ impl Worker for Departure {
     }
 }
 
-/// Publishes which of this computer's leaving drives hold no folder or guest that is needed.
+/// Publishes the leaving drives on which this computer needs no folder or guest.
 pub struct ErasableDrives(pub Arc<App>);
 
 impl Worker for ErasableDrives {
@@ -85,10 +87,7 @@ impl Worker for ErasableDrives {
     async fn work(&mut self) -> Result<Next, Failure> {
         let engine = &self.0.engine;
         let open = Vec::from_iter(engine.volumes.open().iter().map(|volume| volume.id()));
-        let leaving = engine
-            .core
-            .ask(move |node| BTreeSet::from_iter(open.into_iter().filter(|id| node.is_leaving(id))));
-        let mut leaving = leaving.await?;
+        let mut leaving = engine.core.ask(move |node| drives_to_report_on(node, &open)).await?;
         if leaving.is_empty() {
             publish_erasable(engine, leaving).await?;
             return Ok(Next::OnChange);
@@ -96,7 +95,9 @@ impl Worker for ErasableDrives {
         // Every node judges the shards itself, so only the rest of the inventory is reported.
         let volumes = snapshot(&self.0, Shoots::None).await?.volumes;
         leaving.retain(|id| {
-            volumes.iter().any(|volume| volume.id == id.to_string() && volume.kept_for.is_empty())
+            let listed = volumes.iter().filter(|volume| volume.id == id.to_string());
+            // Two computers must not wait for each other's reports.
+            listed.flat_map(|volume| &volume.kept_for).all(|reason| reason.code() == KEPT_BY_OTHER_COMPUTER)
         });
         publish_erasable(engine, leaving).await?;
         // Work in a folder and the needs of a guest change without a signal.
@@ -106,4 +107,20 @@ impl Worker for ErasableDrives {
     fn pause(cost: Duration) -> Duration {
         timing().pause(timing().due_check.active, cost * PAUSE_FACTOR)
     }
+}
+
+/// The leaving ones of this computer's `open` volumes. A studio adds the emptied drives of other computers, which it may use as a share.
+fn drives_to_report_on(node: &Node, open: &[VolumeId]) -> BTreeSet<VolumeId> {
+    let manifest = node.manifest();
+    let of_others = manifest.each_volume().filter(|(host, info)| {
+        node.can_read()
+            && *host != node.id()
+            && info.absent == 0
+            && info.bucket.is_none()
+            && manifest.is_retired(&Leaver::Volume(info.volume))
+            && !node.is_given_up(&info.volume)
+            && !node.is_missed(&info.volume)
+    });
+    let own = open.iter().copied().filter(|id| node.is_leaving(id));
+    own.chain(of_others.map(|(_, info)| info.volume)).collect()
 }

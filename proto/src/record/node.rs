@@ -38,7 +38,7 @@ pub struct NodeInfo {
     pub cut_off: BTreeMap<NodeId, String>,
     /// The members that it has met on a local network.
     pub neighbours: BTreeMap<NodeId, Neighbour>,
-    /// Its leaving volumes whose drives hold no folder or guest that is still needed. `None` from earlier versions, buckets and guests.
+    /// The leaving volumes on whose drives it needs no folder or guest. `None` from earlier versions, buckets and guests.
     pub erasable: Option<BTreeSet<VolumeId>>,
     /// Other nodes' volumes that it has found among its own mounts, and when: milliseconds since 1970.
     pub sightings: BTreeMap<VolumeId, u64>,

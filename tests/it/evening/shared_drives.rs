@@ -3,7 +3,7 @@
 use super::protect;
 use crate::places::run_comparing;
 use crate::support::photos::write;
-use crate::support::{Cluster, column, warns};
+use crate::support::{Cluster, column, fs, warns};
 use crate::trees::Plugged;
 use crate::words;
 
@@ -130,4 +130,31 @@ fn a_share_is_not_retired_while_a_link_to_it_is_not_backed_up() {
     cluster.ask("studio", &words!["volume", "add", format!("{},media=nas", backup.display())]).done();
     let retiring = cluster.ask("studio", &words!["volume", "retire", backup]).done();
     assert!(retiring["volumes"][0]["kept_for"].to_string().contains("are not backed up"), "{retiring:#}");
+}
+
+#[test]
+fn a_share_is_not_retired_while_another_studio_has_an_open_catalog_on_it() {
+    let mut cluster = Cluster::easily_safe();
+    let share = cluster.place("NAS");
+    let Some(_plugged) = Plugged::at(&share, &cluster.place("image"), "ext4") else { return };
+    let backup = share.join("Safelight");
+    cluster.ask("studio", &words!["volume", "add", format!("{},media=nas", backup.display())]).done();
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    let catalogs = share.join("Lightroom");
+    write(&catalogs, "Main.lrcat.lock", b"");
+    write(&catalogs, "Main.lrcat", b"today's edits");
+    cluster.ask("laptop", &words!["watch", "add", catalogs, "--shoot", "Catalog"]).done();
+    cluster.until_online("studio", 2);
+
+    cluster.ask("studio", &words!["volume", "retire", backup]).done();
+    let is_retired =
+        |status: &serde_json::Value| column(&status["volumes"], "state").contains(&"retired".into());
+    cluster.until("laptop", "it needs the drive", |status| warns(status, "Close your editor"));
+    let status = cluster.until("studio", "it names the laptop", |status| warns(status, "look on laptop"));
+    assert!(!is_retired(&status), "{status:#}");
+
+    fs::remove_file(catalogs.join("Main.lrcat.lock")).expect("closed");
+    cluster.until("studio", "it may go", is_retired);
+    cluster.until("laptop", "it may go", is_retired);
 }

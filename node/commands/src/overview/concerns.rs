@@ -144,7 +144,7 @@ fn document(concern: &Concern) -> ConcernDoc {
         | Cause::HoldsOtherVolume { .. }
         | Cause::MayHoldOtherVolume { .. }
         | Cause::MayHoldWorkOf { .. }
-        | Cause::InventoryUnknown(_)
+        | Cause::InventoryUnknown { .. }
         | Cause::LeaverUnconfirmed
         | Cause::ProtectsOriginals { .. }
         | Cause::HostsGuests

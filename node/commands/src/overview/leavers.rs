@@ -18,6 +18,8 @@ use super::volumes::{Erasure, drive_name};
 
 /// The code of the warning that this computer cannot go because of its originals.
 pub const KEPT_FOR_OWN_ORIGINALS: &str = "computer-kept-for-originals";
+/// The code of the warning that another computer has yet to clear a drive.
+pub const KEPT_BY_OTHER_COMPUTER: &str = "kept-by-host";
 /// The owner is reminded of a retired studio for three days after its last answer. It is probably wiped by then.
 const OUT_OF_TOUCH_MS: u64 = 3 * 24 * 3600 * 1000;
 
@@ -212,13 +214,16 @@ fn explain(node: &Node, local: &Local, gathered: &Gathered, refusal: &Refusal) -
             name(volume),
             public(&node.name_of(&studio))
         )),
-        Cause::InventoryUnknown(volume) if is_emptied => Some(notice!(
-            "kept-by-host",
-            "{} may still be needed for a folder or a guest on the same drive. Do not erase it yet. If this stays, look on \
-             that computer: {}",
-            name(volume),
-            Step::Status.there()
-        )),
+        Cause::InventoryUnknown { volume, computer } if is_emptied => Some(
+            notice!(
+                "{} may still be needed for a folder or a guest on the same drive. Do not erase it yet. If this stays, look on \
+                 {}: {}",
+                name(volume),
+                public(&node.name_of(&computer)),
+                Step::Status.there()
+            )
+            .coded(KEPT_BY_OTHER_COMPUTER),
+        ),
         _ => None,
     });
     sentences.collect()

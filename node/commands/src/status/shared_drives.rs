@@ -68,12 +68,37 @@ fn list(drive: &Path, own_volume: &Path, protected: &[PathBuf], unstored: &[Path
             || volumes.values().any(|folder| folder == path)
             || is_protected(path)
     };
-    let has_other_files = !drive.read_dir().is_ok_and(|mut entries| {
-        entries.all(|entry| entry.is_ok_and(|entry| is_accounted_for(&entry.path())))
-    });
+    // Another studio's jobs may be beside the backup folder at any depth.
+    let has_other_files =
+        own_volume.ancestors().take_while(|folder| folder.starts_with(drive)).any(|folder| {
+            !folder.read_dir().is_ok_and(|mut entries| {
+                entries.all(|entry| entry.is_ok_and(|entry| is_accounted_for(&entry.path())))
+            })
+        });
     // A link that is not backed up may lead to this drive.
     let targets = unstored.iter().filter(|path| path.is_symlink()).map(|link| real(link));
     let mut paths = unstored.iter().cloned().chain(targets);
     let has_backlog = paths.any(|path| path.starts_with(drive) && !is_protected(&path));
     SharedDrive { volumes: volumes.into_keys().collect(), has_other_files, has_backlog }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn other_files_are_found_beside_the_backup_folder_at_any_depth() {
+        for other in ["Jobs", "Studio/Jobs", "Studio/Backup/Jobs"] {
+            let drive = tempfile::tempdir().unwrap();
+            let volume = drive.path().join("Studio/Backup");
+            fs::create_dir_all(volume.join("safelight")).unwrap();
+            assert!(!list(drive.path(), &volume, &[], &[]).has_other_files);
+            let jobs = drive.path().join(other);
+            fs::create_dir(&jobs).unwrap();
+            assert!(list(drive.path(), &volume, &[], &[]).has_other_files, "{other}");
+            assert!(!list(drive.path(), &volume, &[jobs], &[]).has_other_files, "{other} is protected");
+        }
+    }
 }

@@ -176,7 +176,7 @@ impl Concern {
             | Cause::HoldsOtherVolume { .. }
             | Cause::MayHoldOtherVolume { .. }
             | Cause::MayHoldWorkOf { .. }
-            | Cause::InventoryUnknown(_)
+            | Cause::InventoryUnknown { .. }
             | Cause::LeaverUnconfirmed
             | Cause::ProtectsOriginals { .. }
             | Cause::HostsGuests

@@ -183,8 +183,11 @@ pub enum Cause {
         volume: VolumeId,
         studio: NodeId,
     },
-    /// The volume is on another computer, which has not confirmed that its drive holds nothing else that is needed.
-    InventoryUnknown(VolumeId),
+    /// Another computer has not confirmed that it needs no folder or guest on the volume's drive.
+    InventoryUnknown {
+        volume: VolumeId,
+        computer: NodeId,
+    },
     /// The computer has not confirmed that the library has all of its files.
     LeaverUnconfirmed,
     /// The computer protects a folder whose originals count as a copy, and no other takes that over.

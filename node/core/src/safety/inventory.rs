@@ -100,10 +100,6 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId, erased: Erased)
     let goes_with_drive =
         |location: &Location| loses_originals && !location.is_system_drive && is_on_drive(location);
 
-    if awaits_its_host(node, volume, is_retired_alone) {
-        causes.push(Cause::InventoryUnknown(volume));
-    }
-
     for (folder, state) in computer.folders.iter().enumerate() {
         if state.has_unstored_work && is_on_drive(&state.location) {
             causes.push(Cause::HoldsUnstoredWork { volume, folder });
@@ -129,6 +125,9 @@ fn needed_on(node: &Node, evidence: &Evidence, volume: VolumeId, erased: Erased)
     if causes.is_empty() && stands_in_for_originals(node, evidence, staying, volume) {
         causes.push(Cause::StandsInForOriginals(volume));
     }
+    // This comes last, so that what this computer reports to the others does not depend on their reports.
+    let awaited = awaited_reports(node, volume, is_retired_alone);
+    causes.extend(awaited.into_iter().map(|computer| Cause::InventoryUnknown { volume, computer }));
     causes
 }
 
@@ -150,15 +149,26 @@ fn is_in_use(node: &Node, volume: &VolumeId) -> bool {
         && (!node.is_leaving(volume) || node.is_missed(volume))
 }
 
-/// Only the computer that a drive is plugged into knows its folders and guests. Returns whether that is another computer, and has
-/// yet to report that none of them is needed. A computer that leaves as a whole is waited for only while it is on: it may be wiped by now.
-fn awaits_its_host(node: &Node, volume: VolumeId, is_retired_alone: bool) -> bool {
-    let Some((host, info)) = node.manifest().volume(&volume) else { return false };
-    let erasable = node.manifest().node(&host).and_then(|host| host.erasable.as_ref());
-    host != node.id()
-        && info.absent == 0
-        && (is_retired_alone || node.is_near(&host))
-        && erasable.is_some_and(|erasable| !erasable.contains(&volume))
+/// Each computer knows only its own folders and guests. Returns the other computers that have yet to report that they need nothing
+/// on the drive: its host, and every connected studio, because it may have mounted that drive as a share.
+fn awaited_reports(node: &Node, volume: VolumeId, is_retired_alone: bool) -> Vec<NodeId> {
+    let manifest = node.manifest();
+    let Some((host, info)) = manifest.volume(&volume).filter(|(_, info)| info.absent == 0) else {
+        return Vec::new();
+    };
+    let is_awaited = |computer: &NodeId| {
+        if *computer == host {
+            // A computer that leaves as a whole may be wiped by now, so it is waited for only while it is on.
+            return is_retired_alone || node.is_near(&host);
+        }
+        is_retired_alone && info.bucket.is_none() && node.is_studio(computer) && node.is_near(computer)
+    };
+    let withholds = |computer: &NodeId| {
+        let erasable = manifest.node(computer).and_then(|record| record.erasable.as_ref());
+        erasable.is_some_and(|erasable| !erasable.contains(&volume))
+    };
+    let others = manifest.members().iter().map(|(id, _)| *id).filter(|id| *id != node.id());
+    others.filter(is_awaited).filter(withholds).collect()
 }
 
 /// Whether erasing the drive with `volume` may destroy what lies at `location`. Drives that cannot be told apart count as one.

@@ -94,7 +94,7 @@ async fn may_have_backlog(engine: &Engine) -> Result<bool, Stopped> {
     asked.await
 }
 
-/// Reports which of this computer's leaving drives may be erased, as far as its folders and guests are concerned.
+/// Reports which leaving drives may be erased, as far as this computer's folders and guests are concerned.
 pub async fn publish_erasable(engine: &Arc<Engine>, volumes: BTreeSet<VolumeId>) -> Result<(), Stopped> {
     let volumes: BTreeSet<_> = volumes.into_iter().take(limit::ERASABLE_VOLUMES).collect();
     let is_news = engine.erasable.lock().replace(volumes.clone()) != Some(volumes);
