@@ -90,6 +90,7 @@ steps! {
     EjectCarrier { id } => format!("volume eject {id}"),
     RetireCarrier { id } => format!("volume retire {id}"),
     NameVolume => "volume add PATH,drive=NAME",
+    LocateShare { site } => format!("volume add {}", last_word(&format!("PATH,site={site}"))),
     EjectVolume => "volume eject",
     RetireVolume => "volume retire",
     Buckets => "bucket list",

@@ -122,6 +122,8 @@ pub struct VolumeInfo {
     pub last_seen: u64,
     /// Other volumes of the library that its node has found on the same file system.
     pub same_drive_as: BTreeSet<VolumeId>,
+    /// The volume is on a share whose server is not on its node's local network, and the owner has not said where that server is.
+    pub has_distant_server: bool,
 }
 
 impl From<NodeInfo> for Body {

@@ -46,3 +46,25 @@ pub fn sentence(node: &Node, topology: &Topology, local: &Local, collision: &Col
         }
     }
 }
+
+/// Warns of each share that also counts as being at other places, because its server is not on the local network.
+pub fn distant_shares(node: &Node, local: &Local) -> Vec<Notice> {
+    let volumes = node.manifest().each_volume().filter(|(_, info)| !node.is_leaving(&info.volume));
+    let warnings = volumes.filter_map(|(host, info)| {
+        let sites = node.possible_server_sites(&host, info);
+        if sites.is_empty() || !node.volume_counts(&info.volume) {
+            return None;
+        }
+        let own = node.manifest().stands_at(&host)?;
+        Some(notice!(
+            "distant-share",
+            "{} is on a server that was not found on the local network, so Safelight assumes that it may be at {}. \
+             If it is not, confirm that on {}: {}",
+            public(&drive_name(node, local, &info.volume)),
+            public(&Vec::from_iter(sites.iter().map(Site::name)).join(" or ")),
+            public(&node.name_of(&host)),
+            Step::LocateShare { site: own.name().to_owned() }
+        ))
+    });
+    warnings.collect()
+}

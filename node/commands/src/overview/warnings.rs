@@ -32,6 +32,7 @@ pub fn warnings(node: &Node, topology: &Topology, local: &Local) -> Vec<Notice> 
         .iter()
         .map(|collision| collisions::sentence(node, topology, local, collision))
         .collect();
+    warnings.extend(collisions::distant_shares(node, local));
     warnings.extend(removed(node));
     warnings.extend(stranger(node));
     warnings.extend(given_up(node));

@@ -101,6 +101,7 @@ fn holdings_count_only_from_the_volumes_own_node() {
         waits: 0,
         has_strays: false,
         strays_mark: 0,
+        has_distant_server: false,
         fault: None,
         last_seen: 0,
         same_drive_as: Default::default(),

@@ -117,11 +117,17 @@ impl Topology {
         Self::group(self.volumes.clone(), false)
     }
 
-    /// Like [`Self::with_sites_apart`], and no share is taken to lie on a member's drives. That guess may lower a verdict, but
-    /// must not make a shard look redundant, so whoever frees one checks this topology too.
+    /// Like [`Self::with_sites_apart`], and no share is taken to be on a member's drives or at another site. Those guesses may
+    /// lower a verdict, but must not make a shard look redundant, so whoever frees one checks this topology too.
     pub fn with_shares_apart(&self) -> Self {
-        let apart = |view: &VolumeView| VolumeView { maybe_same_drive_as: BTreeSet::new(), ..view.clone() };
-        Self::group(self.volumes.iter().map(apart).collect(), false)
+        let mut volumes = self.volumes.clone();
+        for view in &mut volumes {
+            view.maybe_same_drive_as.clear();
+            if view.role == Role::Studio && view.media == Media::Nas {
+                view.also_at.clear();
+            }
+        }
+        Self::group(volumes, false)
     }
 
     fn group(volumes: Vec<VolumeView>, joins_visitors: bool) -> Self {

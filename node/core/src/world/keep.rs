@@ -171,6 +171,7 @@ fn info_of(drive: &Drive, refuses: u64) -> VolumeInfo {
         waits: 0,
         has_strays: false,
         strays_mark: 0,
+        has_distant_server: false,
         fault: None,
         last_seen: 0,
         same_drive_as: Default::default(),

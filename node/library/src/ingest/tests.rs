@@ -225,6 +225,7 @@ impl Lab {
             waits: 0,
             has_strays: false,
             strays_mark: 0,
+            has_distant_server: false,
             fault: None,
             last_seen: 0,
             same_drive_as: Default::default(),

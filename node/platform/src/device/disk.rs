@@ -66,6 +66,7 @@ impl Device {
             disks: disks.iter().map(|disk| disk.name.clone().into()).collect(),
             drives: disks.iter().filter_map(Disk::identity).collect(),
             unseen: disks.is_empty() || disks.iter().any(|disk| disk.identity().is_none()),
+            has_distant_server: false,
         }
     }
 
@@ -84,6 +85,7 @@ impl Device {
             disks: BTreeSet::new(),
             drives: [Identity { text: server(&host), unique: true }, shares].into(),
             unseen: false,
+            has_distant_server: false,
         }
     }
 }

@@ -52,6 +52,8 @@ pub struct Device {
     drives: BTreeSet<Identity>,
     /// Of some of it nothing tells the drive.
     unseen: bool,
+    /// Set only by [`Self::with_server_addresses`].
+    has_distant_server: bool,
 }
 
 /// What tells a disk from others.

@@ -137,6 +137,7 @@ pub(crate) fn volume_info(member: u8, media: Media) -> Body {
         waits: 0,
         has_strays: false,
         strays_mark: 0,
+        has_distant_server: false,
         fault: None,
         last_seen: 0,
         same_drive_as: Default::default(),

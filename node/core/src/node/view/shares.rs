@@ -1,4 +1,4 @@
-//! Shares whose server may be a member. A NAS often runs a vault and serves files from the same disks, and no computer can see that:
+//! Shares whose server may be a member, or at a member's place. A NAS often runs a vault and serves files from the same disks, and no computer can see that:
 //! the one that mounts the share knows only the server's name or address.
 
 use core::net::IpAddr;
@@ -91,6 +91,21 @@ impl State {
         Servers(by_host.into_iter().map(describe).collect())
     }
 
+    /// The other sites that the server of this volume's share may be at. Empty unless it is outside its computer's local network:
+    /// then a VPN may lead to any place with a computer.
+    pub fn possible_server_sites(&self, host: &NodeId, info: &VolumeInfo) -> BTreeSet<Site> {
+        if !info.has_distant_server || info.trust_declared || !self.is_share(host, info) {
+            return BTreeSet::new();
+        }
+        let manifest = self.manifest();
+        let own = manifest.stands_at(host);
+        let on_premises = manifest
+            .each_volume()
+            .filter(|(_, other)| other.media != Media::Cloud && self.volume_counts(&other.volume));
+        let sites = on_premises.filter_map(|(node, _)| manifest.stands_at(&node));
+        sites.filter(|site| Some(site) != own.as_ref()).collect()
+    }
+
     /// A vault calls its own disks `nas`. A studio says that of a share.
     pub(crate) fn is_share(&self, host: &NodeId, info: &VolumeInfo) -> bool {
         info.media == Media::Nas && self.is_studio(host)
@@ -114,7 +129,7 @@ mod tests {
 
     use super::*;
     use crate::node::state::testing::{AUTHORITY, Fixture, STUDIO, id, volume, volume_info};
-    use crate::place::Collision;
+    use crate::place::{Collision, Topology};
     use crate::settings::Settings;
 
     const OTHER: u8 = 3;
@@ -164,6 +179,26 @@ mod tests {
             put_on(&mut fixture, STUDIO, Media::Nas, &share_of(mounted_from));
             let expected = is_one.then(|| Collision::Unclear(vec![volume(STUDIO), volume(OTHER)]));
             assert_eq!(collisions(&fixture), Vec::from_iter(expected), "{role:?} {site} {mounted_from}");
+        }
+    }
+
+    #[test]
+    fn a_share_outside_the_local_network_counts_as_lost_with_any_place_but_a_cloud() {
+        for (has_distant_server, media, is_lost_with_friend) in
+            [(true, Media::Hdd, true), (false, Media::Hdd, false), (true, Media::Cloud, false)]
+        {
+            let mut fixture = beside(Role::Vault, "friend", "10.0.1.6");
+            put_on(&mut fixture, OTHER, media, "disk own");
+            let Body::Volume(info) = volume_info(STUDIO, Media::Nas) else { unreachable!() };
+            let share = VolumeInfo { has_distant_server, trust_declared: false, ..*info };
+            fixture.receive(STUDIO, share.into());
+            let is_lost = |topology: &Topology| {
+                let share = topology.volume(volume(STUDIO)).expect("the share");
+                share.sites().any(|site| site.name() == "friend")
+            };
+            let topology = fixture.state.topology_of(|_, _| true);
+            assert_eq!(is_lost(&topology), is_lost_with_friend, "{has_distant_server} {media}");
+            assert!(!is_lost(&topology.with_shares_apart()), "a guess must not make a shard look redundant");
         }
     }
 

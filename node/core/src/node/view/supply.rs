@@ -71,6 +71,7 @@ impl Viewpoint<'_> {
             observed.visited.contains_key(host)
                 || !self.state.sighted_on(*host, info).is_empty()
                 || observed.same_drive.contains_key(volume)
+                || info.has_distant_server
         });
         let view = of_visitor.and_then(|(host, info)| self.state.volume_view(host, info, observed));
         view.map(|view| view.also_at).unwrap_or_default()

@@ -175,6 +175,7 @@ impl State {
             also_at.extend(self.manifest().stands_at(&studio));
             also_at.extend(observed.visited.get(&studio).into_iter().flatten().cloned());
         }
+        also_at.extend(self.possible_server_sites(&host, info));
         let site = self.manifest().site_of(info, &host)?;
         let same_drive_as = observed.same_drive.get(&info.volume).cloned().unwrap_or_default();
         let maybe_same_drive_as = observed.maybe_same_drive.get(&info.volume).cloned().unwrap_or_default();

@@ -108,6 +108,7 @@ pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Res
         waits: 0,
         has_strays: problem == Some(BucketError::TakenOver),
         strays_mark: 0,
+        has_distant_server: false,
         carried_to: None,
         bucket: Some(bucket),
         fault: None,

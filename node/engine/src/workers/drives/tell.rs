@@ -87,6 +87,7 @@ pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Resu
         media: marker.media,
         capacity,
         free: usage.room.min(capacity),
+        has_distant_server: device.has_distant_server() && site.is_none(),
         site,
         carried_to,
         device: device.identity(drive.as_ref()),

@@ -72,6 +72,7 @@ fn seen(system: &System<'_>, filesystem: u64, path: &Path) -> Device {
         drives: of_disks.chain(of_names).collect(),
         disks,
         unseen,
+        has_distant_server: false,
     }
 }
 
