@@ -80,6 +80,45 @@ fn a_job_on_an_unprotected_drive_counts_from_its_first_edit_until_it_is_protecte
 }
 
 #[test]
+fn work_in_a_job_that_this_computer_had_not_heard_of_counts_after_the_drive_has_left() {
+    let mut cluster = Cluster::easily_safe();
+    let point = cluster.place("media/Trip");
+    let plug = |cluster: &Cluster| Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M");
+    let Some(drive) = plug(&cluster) else { return };
+    let photo = |name: &str| format!("a photo of {name}").repeat(40).into_bytes();
+    cluster.join_studio("desk", &["ssd"]);
+    cluster.start("desk");
+    cluster.until_online("studio", 2);
+    write(&cluster.place("first card"), "1.jpg", &photo("Adams"));
+    cluster.ingest("studio", &cluster.place("first card"), "Adams");
+    cluster.stop("studio");
+    write(&cluster.place("second card"), "1.jpg", &photo("Jones"));
+    cluster.ingest("desk", &cluster.place("second card"), "Jones");
+    cluster.stop("desk");
+
+    // The warning about Adams shows that the drive was searched.
+    for (job, name) in [("Finished/Jobs/Adams", "Adams"), ("Current/Jones", "Jones")] {
+        write(&point.join(job), "1.jpg", &photo(name));
+        write(&point.join(job), "1.xmp", format!("five stars for {name}").as_bytes());
+    }
+    write(&point, "Private/notes.txt", b"a drive with more than jobs on it");
+    let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
+    cluster.until("studio", "only the known job is named", |status| named(status) == ["Adams"]);
+    drop(drive);
+    cluster.ask("studio", &words!["watch", "leave-out"]).done();
+
+    cluster.start("desk");
+    cluster.introduce("studio", "desk");
+    let asks_for_drive = |status: &Value| status["not_backed_up"].to_string().contains("Plug it in again");
+    let status = cluster.until("studio", "it asks for the drive", asks_for_drive);
+    assert!(status["verdict"] == "at-risk" && status["not_backed_up"]["files"] == 1, "{status:#}");
+    let _drive = plug(&cluster);
+    cluster.until("studio", "the job is named instead", |status| {
+        !asks_for_drive(status) && named(status).iter().any(|job| job.ends_with("Current/Jones"))
+    });
+}
+
+#[test]
 fn a_job_counts_also_if_it_lies_loose_on_a_drive_or_in_the_home_folder() {
     let mut cluster = Cluster::easily_safe();
     let point = cluster.place("media/Client");

@@ -4,6 +4,7 @@
 //! library lacks. The gap is filed under its drive, so it lasts while that is unplugged.
 
 mod search;
+mod undecided;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -12,24 +13,28 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use parking_lot::Mutex;
-use safelight_common::{Failure, Notice, Signal, Step, notice, timing};
+use safelight_common::{Failure, Notice, Signal, Step, notice, timing, wall_millis};
+use safelight_core::node::Node;
 use safelight_drive::volumes::timeout::Line;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_folders::exclude::Exclusions;
 use safelight_platform::device::{file_system_id, mounted};
 use safelight_platform::fs::access::GUARDS_HOME_FOLDERS;
 use safelight_platform::path::real;
+use safelight_proto::vocabulary::Role;
 use safelight_store::db::backlog::{Gap, Inlet};
 use safelight_store::db::folders::FolderId;
 use safelight_store::{Store, StoreError};
 use tokio::sync::watch;
 
 use self::search::{Readings, Search, ShootNames};
+use self::undecided::Sample;
 use crate::backlog::{Gaps, file_gap};
 use crate::camera_folders::made_by_cameras;
 use crate::checkout::folder::Folder;
 use crate::context::Library;
 use crate::shoots::all_shoots;
+use crate::store::with_store;
 use crate::watches::WatchSettings;
 
 /// Precedes the drive's id in the name of its inlet.
@@ -49,6 +54,8 @@ pub struct OutsideJobs {
     covered: Vec<PathBuf>,
     /// A job that leaves a protected folder changes that folder's records.
     recorded: watch::Receiver<u64>,
+    /// The manifest's version and the number of missing file lists when the unplugged drives were last judged.
+    judged_at: Option<(u64, usize)>,
 }
 
 /// A drive, a share or the home folder.
@@ -57,8 +64,8 @@ struct Root {
     /// Its own queue, so that a share which hangs does not hide a drive that works.
     line: Line,
     readings: Arc<Mutex<Readings>>,
-    /// Where its gaps were last reported.
-    inlet: Option<Inlet>,
+    /// The name that its gaps were last filed under: its file system's id, or else its path.
+    name: Option<String>,
     /// No search begins before this time.
     earliest: Option<Instant>,
     /// When the next one is due. `None` for as soon as possible.
@@ -74,6 +81,7 @@ impl OutsideJobs {
             shoots: None,
             covered: Vec::new(),
             recorded: library.watches.recorded.subscribe(),
+            judged_at: None,
         }
     }
 
@@ -89,6 +97,39 @@ impl OutsideJobs {
         let names = Arc::new(asked.await?);
         self.shoots = Some((version, Arc::clone(&names)));
         Ok(names)
+    }
+
+    async fn search_due_roots(&mut self) -> Result<(), Failure> {
+        let now = Some(Instant::now());
+        let is_due = |root: &Root| root.due <= now && root.earliest <= now;
+        if !self.roots.values().any(is_due) {
+            return Ok(());
+        }
+        // Asked first, so that no record can arrive between the indexing and this answer.
+        let is_out_of_touch = self.library.engine.core.ask(may_lack_jobs).await?;
+        crate::index::catch_up(&self.library.engine).await?;
+        let known =
+            Known { shoots: self.shoot_names().await?, covered: self.covered.clone(), is_out_of_touch };
+        let due = self.roots.iter_mut().filter(|(_, root)| is_due(root));
+        let searches = due.map(|(path, root)| root.search(&self.library, path, known.clone()));
+        join_all(searches).await.into_iter().collect()
+    }
+
+    async fn judge_unplugged_drives(&mut self) -> Result<(), Failure> {
+        let engine = &self.library.engine;
+        if !undecided::has_samples(&engine.store) {
+            return Ok(());
+        }
+        let knowledge = engine.core.ask(|node| (node.manifest().version(), node.missing_catalogs())).await?;
+        if self.judged_at == Some(knowledge) {
+            return Ok(());
+        }
+        crate::index::catch_up(engine).await?;
+        let mounted = Vec::from_iter(self.roots.values().filter_map(|root| root.name.clone()));
+        let gaps = with_store(engine, move |store| undecided::judge(store, &mounted)).await?;
+        self.library.backlog.report(gaps).await;
+        self.judged_at = Some(knowledge);
+        Ok(())
     }
 
     /// The folders that something else accounts for: a watcher here or on another studio, or another gap.
@@ -115,7 +156,8 @@ impl Worker for OutsideJobs {
         let roots = self.mount_table.ask(roots).await;
         let roots = roots.ok_or_else(|| Failure::new("the system does not list its drives in time"))?;
         let gone = self.roots.extract_if(.., |path, _| !roots.contains(path));
-        for inlet in Vec::from_iter(gone.filter_map(|(_, root)| root.inlet)) {
+        for inlet in Vec::from_iter(gone.filter_map(|(_, root)| root.name.as_deref().map(inlet))) {
+            self.judged_at = None;
             // Nothing on an unplugged drive comes in by itself.
             let mut gaps = self.library.backlog.gaps(&inlet);
             gaps.values_mut().for_each(|gap| gap.is_under_way = false);
@@ -129,45 +171,46 @@ impl Worker for OutsideJobs {
             let root = self.roots.entry(path).or_default();
             root.due = root.due.filter(|_| !has_changed);
         }
+        self.search_due_roots().await?;
+        self.judge_unplugged_drives().await?;
         // No signal reports that a drive was plugged in.
-        let next = Next::Within(timing().drive_check.active);
-        let now = Some(Instant::now());
-        let is_due = |root: &Root| root.due <= now && root.earliest <= now;
-        if !self.roots.values().any(is_due) {
-            return Ok(next);
-        }
-        crate::index::catch_up(&self.library.engine).await?;
-        let shoots = self.shoot_names().await?;
-        let due = self.roots.iter_mut().filter(|(_, root)| is_due(root));
-        let searches = due.map(|(path, root)| root.search(&self.library, path, &shoots, &self.covered));
-        join_all(searches).await.into_iter().collect::<Result<(), _>>()?;
-        Ok(next)
+        Ok(Next::Within(timing().drive_check.active))
     }
 }
 
+/// The library's side of a search.
+#[derive(Clone)]
+struct Known {
+    shoots: Arc<ShootNames>,
+    covered: Vec<PathBuf>,
+    is_out_of_touch: bool,
+}
+
+/// Whether another studio may have stored jobs that this one has not heard of.
+fn may_lack_jobs(node: &Node) -> bool {
+    let manifest = node.manifest();
+    let mut others =
+        manifest.members().iter().filter(|(id, member)| **id != node.id() && member.role == Role::Studio);
+    others.any(|(id, _)| {
+        !manifest.is_lost(id) && (!node.is_near(id) || node.is_behind() || node.missing_catalogs() > 0)
+    })
+}
+
 impl Root {
-    async fn search(
-        &mut self,
-        library: &Arc<Library>,
-        path: &Path,
-        shoots: &Arc<ShootNames>,
-        covered: &[PathBuf],
-    ) -> Result<(), Failure> {
+    async fn search(&mut self, library: &Arc<Library>, path: &Path, known: Known) -> Result<(), Failure> {
         let begun = Instant::now();
         let searching = {
             let library = Arc::clone(library);
-            let shoots = Arc::clone(shoots);
             let readings = Arc::clone(&self.readings);
             let top = path.to_owned();
-            let covered = covered.to_vec();
-            self.line.ask(move || survey(&library, &top, &shoots, &covered, &mut readings.lock()))
+            self.line.ask(move || survey(&library, &top, &known, &mut readings.lock()))
         };
         // Nobody can edit on a mount that does not answer, so its gaps stay as they are.
         let survey = searching.await.transpose()?.flatten();
         let has_jobs = survey.as_ref().is_some_and(|survey| survey.has_jobs);
-        if let Some(Survey { inlet, gaps, .. }) = survey {
-            self.inlet = Some(inlet.clone());
-            library.backlog.report(vec![(inlet, gaps)]).await;
+        if let Some(Survey { name, gaps, .. }) = survey {
+            library.backlog.report(vec![(inlet(&name), gaps), (undecided::inlet(&name), Gaps::new())]).await;
+            self.name = Some(name);
         }
         // The first search reads from a cold cache, and says little about the cost of the next.
         let longest = if self.earliest.is_none() { timing().folder_rescan } else { LONGEST_PAUSE };
@@ -181,8 +224,12 @@ impl Root {
     }
 }
 
+fn inlet(drive_name: &str) -> Inlet {
+    Inlet::Drive(format!("{PREFIX}{drive_name}"))
+}
+
 struct Survey {
-    inlet: Inlet,
+    name: String,
     gaps: Gaps,
     has_jobs: bool,
 }
@@ -191,18 +238,19 @@ struct Survey {
 fn survey(
     library: &Library,
     top: &Path,
-    shoots: &ShootNames,
-    covered: &[PathBuf],
+    known: &Known,
     readings: &mut Readings,
 ) -> Result<Option<Survey>, Failure> {
+    let Known { shoots, covered, is_out_of_touch } = known;
     let store = &library.engine.store;
     let drive_id = file_system_id(top);
     let name = drive_id.clone().unwrap_or_else(|| top.display().to_string());
-    let inlet = Inlet::Drive(format!("{PREFIX}{name}"));
-    let mut gaps = library.backlog.gaps(&inlet);
+    let mut gaps = library.backlog.gaps(&inlet(&name));
     let is_home = home().is_some_and(|home| home == top);
     let search = Search {
         is_home,
+        // The home folder is never unplugged.
+        takes_sample: *is_out_of_touch && !is_home,
         store,
         shoots,
         // A card's own verdict accounts for its camera folders. A photo drive can have those, too, so the rest is searched.
@@ -226,7 +274,10 @@ fn survey(
         };
         gaps.insert(job.display().to_string(), gap);
     }
-    Ok(Some(Survey { inlet, gaps, has_jobs: !jobs.found.is_empty() }))
+    // A drive that may hold a job is searched as often as one that does.
+    let has_jobs = !jobs.found.is_empty() || jobs.sample != Sample::default();
+    undecided::save(store, &name, top, jobs.sample, wall_millis())?;
+    Ok(Some(Survey { name, gaps, has_jobs }))
 }
 
 /// The protected folders without links in their paths. Resolving those now could hang on a share. Blocks.

@@ -3,6 +3,7 @@
 //! A drive may hold years of photos, so files are compared by their length first, and camera formats then by their first megabyte.
 //! That is enough to raise a gap. Nothing is cleared or erased because of it. All of this blocks.
 
+use std::cmp::Reverse;
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 use std::fs::Metadata;
@@ -21,6 +22,9 @@ use safelight_platform::fs::times::Times;
 use safelight_platform::path::portable;
 use safelight_proto::id::Hash;
 use safelight_store::{Store, StoreError};
+use serde::{Deserialize, Serialize};
+
+use super::undecided::Sample;
 
 /// Deep enough for `Archive/2026/Weddings/Smith/RAW`.
 const MAX_DEPTH: usize = 5;
@@ -34,14 +38,35 @@ const SAMPLE_PHOTOS: usize = 16;
 const MIN_PHOTO_BYTES: u64 = 256;
 /// An older file is not read if the library has one of its length.
 const RECENT: Duration = Duration::from_secs(30 * 86_400);
+/// The number of files in each half of a [`Sample`].
+const SAMPLE_FILES: usize = 32;
+/// A larger file that is not in a camera's format is not read for a [`Sample`]. Its length alone stands for it.
+const MAX_SAMPLED_BYTES: u64 = 1 << 20;
 
 /// A cache of file hashes, keyed by path, length, mtime and ctime. The ctime is needed because an editor can restore the mtime.
 pub type Readings = HashMap<(PathBuf, u64, i64, i64), Reading>;
 
-#[derive(Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub enum Reading {
     Head([u8; 16]),
-    Whole(Hash),
+    Whole([u8; 32]),
+}
+
+/// Enough of a file to look it up in the library once its drive is gone.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Fingerprint {
+    bytes: u64,
+    reading: Option<Reading>,
+}
+
+impl Fingerprint {
+    pub fn is_in_library(&self, store: &Store) -> Result<bool, StoreError> {
+        match self.reading {
+            None => store.has_file_of_length(self.bytes),
+            Some(Reading::Head(head)) => store.has_file_like(self.bytes, head),
+            Some(Reading::Whole(hash)) => Ok(!store.rolls_listing(self.bytes, Hash(hash))?.is_empty()),
+        }
+    }
 }
 
 /// The files of a job that the library lacks.
@@ -90,11 +115,15 @@ pub struct Search<'a> {
     pub exclusions: Exclusions,
     /// The home folder holds much besides photos, so it is never a job as a whole. Only its loose files can be one.
     pub is_home: bool,
+    /// Another studio is out of touch, so a folder that is no known job may still be one.
+    pub takes_sample: bool,
 }
 
 pub struct Jobs {
     pub found: BTreeMap<PathBuf, NewWork>,
     pub is_complete: bool,
+    /// Of the recently changed folders outside the `found` jobs. Empty unless the search [takes one](Search::takes_sample).
+    pub sample: Sample,
 }
 
 #[derive(Default, PartialEq)]
@@ -111,13 +140,22 @@ struct Run<'a> {
     /// The file names recorded for each content hash. Cached, because thousands of sidecars can have the same content.
     names: HashMap<Hash, HashSet<String>>,
     deadline: Instant,
+    /// The pictures and sidecars that a sample is chosen from, folder by folder.
+    candidates: Vec<Vec<Candidate>>,
+}
+
+struct Candidate {
+    path: PathBuf,
+    meta: Metadata,
+    modified_ns: i64,
 }
 
 impl Search<'_> {
     /// The search is breadth-first, so a job is found at its top folder.
     pub fn run(&self, top: &Path, readings: &mut Readings) -> Result<Jobs, StoreError> {
+        let deadline = Instant::now() + MAX_TIME;
         let mut run =
-            Run { search: self, top, readings, names: HashMap::new(), deadline: Instant::now() + MAX_TIME };
+            Run { search: self, top, readings, names: HashMap::new(), deadline, candidates: Vec::new() };
         let mut found = BTreeMap::new();
         let is_covered = top.ancestors().any(|above| self.covered.contains(above));
         let mut queue = VecDeque::from_iter((!is_covered).then(|| (top.to_owned(), 0)));
@@ -134,11 +172,16 @@ impl Search<'_> {
             let new_work = if is_job { run.new_work(&folder, |_| true)? } else { NewWork::default() };
             if run.is_late() {
                 found.extend((new_work.files > 0).then_some((folder, new_work)));
-                return Ok(Jobs { found, is_complete: false });
+                return Ok(Jobs { found, is_complete: false, sample: run.sample()? });
             }
             if is_job {
                 found.insert(folder, new_work);
-            } else if depth < MAX_DEPTH && queue.len() < MAX_FOLDERS {
+                continue;
+            }
+            if self.takes_sample {
+                run.add_candidates(&folder, listing.files);
+            }
+            if depth < MAX_DEPTH && queue.len() < MAX_FOLDERS {
                 queue.extend(listing.folders.into_iter().map(|below| (below, depth + 1)));
             }
         }
@@ -146,8 +189,20 @@ impl Search<'_> {
             let new_work = run.new_work(&folder, is_picture)?;
             found.extend((new_work.files > 0).then_some((folder, new_work)));
         }
-        Ok(Jobs { found, is_complete: true })
+        // The search has reported these folders after all.
+        run.candidates.retain(|files| !found.keys().any(|job| files[0].path.starts_with(job)));
+        Ok(Jobs { found, is_complete: true, sample: run.sample()? })
     }
+}
+
+impl Candidate {
+    fn can_show_job(&self) -> bool {
+        is_picture(&self.path) && self.meta.len() >= MIN_PHOTO_BYTES
+    }
+}
+
+fn has_camera_format(path: &Path) -> bool {
+    is_photo(split(&portable(path)).1)
 }
 
 fn is_picture(path: &Path) -> bool {
@@ -286,22 +341,75 @@ impl Run<'_> {
         Ok(())
     }
 
+    /// A job that this computer has not heard of was put on the drive recently, so older folders are skipped.
+    fn add_candidates(&mut self, folder: &Path, files: Vec<PathBuf>) {
+        if !folder.symlink_metadata().is_ok_and(|meta| age(Times::at(folder, &meta).modified_ns) < RECENT) {
+            return;
+        }
+        let wanted = files.into_iter().filter(|path| is_picture_or_sidecar(path));
+        let described = wanted.filter_map(|path| {
+            let meta = path.symlink_metadata().ok().filter(|meta| meta.len() > 0)?;
+            Some(Candidate { modified_ns: Times::at(&path, &meta).modified_ns, path, meta })
+        });
+        let mut files = Vec::from_iter(described);
+        files.sort_by_key(|file| Reverse(file.modified_ns));
+        // The oldest picture is the one most likely to have come with the job.
+        let oldest = files.iter().rposition(Candidate::can_show_job).filter(|at| *at >= SAMPLE_FILES);
+        let oldest = oldest.map(|at| files.swap_remove(at));
+        files.truncate(SAMPLE_FILES);
+        files.extend(oldest);
+        self.candidates.extend((!files.is_empty()).then_some(files));
+    }
+
+    fn sample(&mut self) -> Result<Sample, StoreError> {
+        let mut folders = std::mem::take(&mut self.candidates);
+        folders.sort_by_key(|files| Reverse(files[0].modified_ns));
+        let pictures = folders.iter().filter_map(|files| files.iter().rfind(|file| file.can_show_job()));
+        let mut newest = Vec::from_iter(folders.iter().flatten());
+        newest.sort_by_key(|file| Reverse(file.modified_ns));
+        Ok(Sample {
+            pictures: self.unknown_among(pictures)?,
+            newest: self.unknown_among(newest.into_iter())?,
+        })
+    }
+
+    fn unknown_among<'a>(
+        &mut self,
+        files: impl Iterator<Item = &'a Candidate>,
+    ) -> Result<Vec<Fingerprint>, StoreError> {
+        let mut unknown = Vec::new();
+        for Candidate { path, meta, .. } in files.take(SAMPLE_FILES) {
+            let is_cheap = has_camera_format(path) || meta.len() <= MAX_SAMPLED_BYTES;
+            let reading = if is_cheap { self.reading(path, meta) } else { None };
+            let file = Fingerprint { bytes: meta.len(), reading };
+            if !file.is_in_library(self.search.store)? {
+                unknown.push(file);
+            }
+        }
+        Ok(unknown)
+    }
+
     /// `None` if the file is not read, such as one that is only in a cloud.
-    fn is_known(&mut self, path: &Path, meta: &Metadata) -> Result<Option<bool>, StoreError> {
+    fn reading(&mut self, path: &Path, meta: &Metadata) -> Option<Reading> {
         let times = Times::at(path, meta);
         let key = (path.to_owned(), meta.len(), times.modified_ns, times.changed_ns);
-        let Some(reading) = self.readings.get(&key).copied().or_else(|| read(path).ok()) else {
-            return Ok(None);
-        };
+        let reading = self.readings.get(&key).copied().or_else(|| read(path).ok())?;
         if self.readings.len() < MAX_READINGS {
             self.readings.insert(key, reading);
         }
+        Some(reading)
+    }
+
+    /// `None` if the file is not read.
+    fn is_known(&mut self, path: &Path, meta: &Metadata) -> Result<Option<bool>, StoreError> {
+        let Some(reading) = self.reading(path, meta) else { return Ok(None) };
+        let is_stored =
+            Fingerprint { bytes: meta.len(), reading: Some(reading) }.is_in_library(self.search.store)?;
         Ok(Some(match reading {
-            Reading::Head(head) => self.search.store.has_file_like(meta.len(), head)?,
-            Reading::Whole(hash) => {
-                !self.search.store.rolls_listing(meta.len(), hash)?.is_empty()
-                    && (is_picture(path) || !self.has_only_other_names(path, hash)?)
+            Reading::Whole(hash) if is_stored && !is_picture(path) => {
+                !self.has_only_other_names(path, Hash(hash))?
             }
+            _ => is_stored,
         }))
     }
 
@@ -329,10 +437,10 @@ fn without_version_mark(name: &str) -> String {
 
 /// An edit of a TIFF or a catalog can keep its length and its beginning. One of a camera's formats does not.
 fn read(path: &Path) -> io::Result<Reading> {
-    if is_photo(split(&portable(path)).1) {
+    if has_camera_format(path) {
         Content::read_head(path).map(Reading::Head)
     } else {
-        Content::read(path).map(|content| Reading::Whole(content.hash))
+        Content::read(path).map(|content| Reading::Whole(content.hash.0))
     }
 }
 
