@@ -147,6 +147,31 @@ fn a_laptop_that_quits_tells_of_the_file_that_it_has_just_seen() {
     assert_ne!(status["verdict"], "safe");
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn a_studio_that_quits_scans_its_share_once_more() {
+    let mut cluster = Cluster::easily_safe();
+    let served = cluster.place("served");
+    let point = cluster.place("share");
+    write(&served, "Adams/1.jpg", b"a photo");
+    let _share = match crate::support::drive::Share::mount_without_change_times(&served, point.clone()) {
+        Ok(share) => share,
+        Err(why) => return crate::skip::skip(&["fuse"], why),
+    };
+    cluster.join_studio("desk", &["ssd"]);
+    cluster.start("desk");
+    cluster.ask("desk", &words!["watch", "add", point, "--shoot-per-folder"]).done();
+    until_files(&cluster, "Adams", 1);
+    cluster.until("desk", "all is safe", |status| status["verdict"] == "safe");
+    cluster.until("studio", "the desk has no backlog", |status| status[KEY].is_null());
+
+    // The file keeps changing, so that it cannot be stored before the stop.
+    write(&served, "stream.MOV", b"its beginning");
+    let _recording = keep_writing(&served);
+    cluster.stop("desk");
+    cluster.until("studio", "it was told", |status| warns(status, "desk had 1 file not backed up"));
+}
+
 /// Changes one file until the result is dropped.
 fn keep_writing(folder: &Path) -> mpsc::Sender<()> {
     let folder = folder.to_owned();

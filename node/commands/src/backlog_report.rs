@@ -10,6 +10,7 @@ use safelight_engine::workers::housekeeping::{StudioReport, publish_studio_repor
 use safelight_library::Library;
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::journal::lineage;
+use safelight_library::workers::scan_polled_folders;
 use safelight_proto::id::NodeId;
 use safelight_proto::limit;
 use safelight_proto::record::BacklogCounts;
@@ -20,6 +21,8 @@ use crate::recover::former::former_studios;
 const PAUSE_FACTOR: u32 = 20;
 /// How long a computer that stops stays connected after its last report.
 const FAREWELL: Duration = Duration::from_millis(500);
+/// The wait for a last scan of shares. The whole stop has to fit into systemd's 30 seconds.
+const LAST_SCAN_TIMEOUT: Duration = Duration::from_secs(8);
 
 pub struct BacklogReport {
     library: Arc<Library>,
@@ -70,7 +73,16 @@ impl Worker for BacklogReport {
 }
 
 /// Publishes the counts without the usual delay, because this computer is about to stop.
-pub async fn report_before_stop(library: &Library) {
+pub async fn report_before_stop(library: &Arc<Library>) {
+    // The system may end the process during the scan, so what is known already goes out first.
+    report_briefly(library).await;
+    if tokio::time::timeout(LAST_SCAN_TIMEOUT, scan_polled_folders(library)).await.is_err() {
+        tracing::debug!("the last scan of a folder did not end before the stop");
+    }
+    report_briefly(library).await;
+}
+
+async fn report_briefly(library: &Library) {
     // The core takes nothing while its disk is full, and that must not hold up the stop.
     if !matches!(tokio::time::timeout(FAREWELL * 4, report_now(library)).await, Ok(Ok(()))) {
         tracing::debug!("the others hear of this computer's backlog after its next start");

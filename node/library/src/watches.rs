@@ -210,6 +210,8 @@ pub struct Shared {
     pub(crate) is_gone: AtomicBool,
     /// When the folder was last found, its file system was not known to have times of change.
     pub(crate) hides_edits: AtomicBool,
+    /// The system does not report all changes in the folder, as on a share, so only a scan finds them.
+    pub(crate) is_polled: AtomicBool,
     /// The sample files of the last search for the renamed folder. Cleared when they are back at its path.
     pub(crate) sought: Mutex<Tree>,
     /// Another folder on the same drive has taken its path, and the watcher has not looked for the first one yet.
@@ -238,6 +240,8 @@ pub struct Shared {
     pub(crate) wake: Notify,
     /// Counts the requests for a whole scan.
     pub(crate) asked: AtomicU64,
+    /// The last of those that a scan has answered.
+    pub(crate) scanned: watch::Sender<u64>,
     /// The last of those after which nothing was left to settle.
     pub(crate) caught_up: watch::Sender<u64>,
 }

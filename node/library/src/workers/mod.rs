@@ -13,6 +13,7 @@ mod watch;
 pub use self::watch::restored;
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use safelight_common::{Failure, Signal, blocking};
@@ -87,5 +88,16 @@ impl Worker for MemoryTrim {
     async fn work(&mut self) -> Result<Next, Failure> {
         blocking(memory::release_free_memory).await;
         Ok(Next::After(TRIM_INTERVAL))
+    }
+}
+
+/// Has the folders scanned whose changes the system does not report, and waits until their new files are counted.
+pub async fn scan_polled_folders(library: &Arc<Library>) {
+    let mut folders = Folder::all(library);
+    folders.retain(|folder| folder.is_here() && folder.shared.is_polled.load(Ordering::Relaxed));
+    let requests = Vec::from_iter(folders.iter().map(|folder| folder.shared.rescan()));
+    for (folder, request) in folders.iter().zip(requests) {
+        // This cannot fail, since the folder keeps the sender.
+        let _ = folder.shared.scanned.subscribe().wait_for(|last| *last >= request).await;
     }
 }

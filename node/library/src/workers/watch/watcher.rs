@@ -156,6 +156,7 @@ pub async fn keep(folder: Folder, subject: WatchTarget, watched: Option<WatchedF
         let listing_began = Instant::now();
         misplaced::report(&watcher.folder).await;
         let cost = cost + listing_began.elapsed();
+        shared.scanned.send_replace(asked);
         if !watcher.waits {
             shared.caught_up.send_replace(asked);
         }
@@ -210,6 +211,7 @@ impl Watcher {
         self.hints.take_writes();
         if let Some(hears_all) = hears_all {
             self.pace.hears_all = hears_all;
+            self.folder.shared.is_polled.store(!hears_all, Ordering::Relaxed);
             self.counts.clear();
             self.folder.shared.was_widened.store(false, Ordering::Relaxed);
         }
