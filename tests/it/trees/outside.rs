@@ -119,6 +119,39 @@ fn work_in_a_job_that_this_computer_had_not_heard_of_counts_after_the_drive_has_
 }
 
 #[test]
+fn a_named_job_counts_on_when_it_is_moved_out_of_sight_until_a_protected_folder_has_it() {
+    let mut cluster = Cluster::easily_safe();
+    let home = cluster.place("owner");
+    let jobs = cluster.place("Jobs");
+    let photo = "a photo of the wedding".repeat(40).into_bytes();
+    write(&jobs, "Okafor/1.jpg", &photo);
+    for job in ["Filed", "Returned"] {
+        write(&home.join(job), "1.jpg", &photo);
+        write(&home.join(job), "1.xmp", job.as_bytes());
+    }
+    cluster.stop("studio");
+    let variables = ["env", &format!("{QUICK_VARIABLE}=1"), &format!("HOME={}", home.display())];
+    let _studio = run_comparing(&cluster, &variables);
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    cluster.until("studio", "both are named", |status| {
+        named(status).len() == 2 && status["not_backed_up"]["under_way"] == 0
+    });
+
+    let drawer = cluster.place("drawer");
+    fs::rename(home.join("Filed"), &drawer).expect("moved");
+    fs::rename(home.join("Returned"), jobs.join("Returned")).expect("moved");
+    let status = cluster.until("studio", "only the filed job counts", |status| {
+        let gaps = &status["not_backed_up"];
+        gaps["files"] == 1
+            && gaps["named"][0]["path"].as_str().is_some_and(|path| path.ends_with("Filed"))
+            && gaps.to_string().contains("moved or deleted")
+    });
+    assert_eq!(status["verdict"], "at-risk");
+    fs::rename(drawer, jobs.join("Filed")).expect("moved");
+    cluster.until("studio", "it is backed up", |status| status["verdict"] == "safe");
+}
+
+#[test]
 fn a_job_counts_also_if_it_lies_loose_on_a_drive_or_in_the_home_folder() {
     let mut cluster = Cluster::easily_safe();
     let point = cluster.place("media/Client");

@@ -7,6 +7,7 @@ mod search;
 mod undecided;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -29,6 +30,7 @@ use tokio::sync::watch;
 
 use self::search::{Readings, Search, ShootNames};
 use self::undecided::Sample;
+use super::watch::departed::report_outside_job;
 use crate::backlog::{Gaps, file_gap};
 use crate::camera_folders::made_by_cameras;
 use crate::checkout::folder::Folder;
@@ -208,7 +210,10 @@ impl Root {
         // Nobody can edit on a mount that does not answer, so its gaps stay as they are.
         let survey = searching.await.transpose()?.flatten();
         let has_jobs = survey.as_ref().is_some_and(|survey| survey.has_jobs);
-        if let Some(Survey { name, gaps, .. }) = survey {
+        if let Some(Survey { name, gaps, departed, .. }) = survey {
+            for (job, gap) in departed {
+                report_outside_job(library, Path::new(&job), path, gap).await?;
+            }
             library.backlog.report(vec![(inlet(&name), gaps), (undecided::inlet(&name), Gaps::new())]).await;
             self.name = Some(name);
         }
@@ -231,6 +236,8 @@ fn inlet(drive_name: &str) -> Inlet {
 struct Survey {
     name: String,
     gaps: Gaps,
+    /// The gaps of the jobs that were moved or deleted since the last search.
+    departed: Gaps,
     has_jobs: bool,
 }
 
@@ -262,6 +269,12 @@ fn survey(
     if !roots().contains(top) || file_system_id(top) != drive_id {
         return Ok(None);
     }
+    let has_left = |job: &String, gap: &mut Gap| {
+        let is_gone =
+            Path::new(job).symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound);
+        is_gone && !gap.is_left_out && !gap.samples.is_empty()
+    };
+    let departed = gaps.extract_if(.., has_left).collect();
     // A search that ran out of time proves nothing about the jobs that it did not reach.
     gaps.retain(|path, _| !jobs.is_complete && !jobs.found.contains_key(Path::new(path)));
     for (job, new_work) in jobs.found.iter().filter(|(_, new_work)| new_work.files > 0) {
@@ -270,6 +283,7 @@ fn survey(
             files: new_work.files,
             is_under_way: !new_work.is_settled,
             mark: Some(new_work.mark),
+            samples: new_work.samples.clone(),
             ..file_gap(advice, None)
         };
         gaps.insert(job.display().to_string(), gap);
@@ -277,7 +291,7 @@ fn survey(
     // A drive that may hold a job is searched as often as one that does.
     let has_jobs = !jobs.found.is_empty() || jobs.sample != Sample::default();
     undecided::save(store, &name, top, jobs.sample, wall_millis())?;
-    Ok(Some(Survey { name, gaps, has_jobs }))
+    Ok(Some(Survey { name, gaps, departed, has_jobs }))
 }
 
 /// The protected folders without links in their paths. Resolving those now could hang on a share. Blocks.

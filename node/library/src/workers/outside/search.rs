@@ -21,10 +21,12 @@ use safelight_platform::fs::file::is_mount;
 use safelight_platform::fs::times::Times;
 use safelight_platform::path::portable;
 use safelight_proto::id::Hash;
+use safelight_store::db::backlog;
 use safelight_store::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 
 use super::undecided::Sample;
+use crate::workers::watch::departed::MAX_SAMPLES;
 
 /// Deep enough for `Archive/2026/Weddings/Smith/RAW`.
 const MAX_DEPTH: usize = 5;
@@ -70,13 +72,15 @@ impl Fingerprint {
 }
 
 /// The files of a job that the library lacks.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct NewWork {
     pub files: u64,
     /// Not all were written moments ago. Those may be copies in progress, or on a share that another studio watches.
     pub is_settled: bool,
     /// Changes with each further save.
     pub mark: u64,
+    /// Some finished files, by which the job is recognised if it is moved into a protected folder.
+    pub samples: Vec<backlog::Sample>,
 }
 
 /// The names of the library's shoots, each as its words. Numbers do not count, since people add and drop dates.
@@ -334,8 +338,18 @@ impl Run<'_> {
             if is_new {
                 new_work.files += 1;
                 new_work.mark = new_work.mark.wrapping_add(times.modified_ns as u64);
-                new_work.is_settled |=
-                    age(times.changed_ns).min(age(times.modified_ns)) >= timing().file_overdue;
+                let untouched = age(times.changed_ns).min(age(times.modified_ns));
+                new_work.is_settled |= untouched >= timing().file_overdue;
+                // A copy in progress only looks new.
+                if untouched >= timing().file_settled && new_work.samples.len() < MAX_SAMPLES {
+                    let from_job = path.strip_prefix(job.parent().unwrap_or(job)).unwrap_or(path);
+                    let path = portable(from_job).into_owned();
+                    new_work.samples.push(backlog::Sample {
+                        path,
+                        bytes: meta.len(),
+                        modified_ns: times.modified_ns,
+                    });
+                }
             }
         }
         Ok(())

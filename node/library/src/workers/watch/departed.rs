@@ -1,4 +1,4 @@
-//! Work that left a protected folder before it was stored, as when a job is moved to a photo drive right after an export.
+//! Work that left a folder before it was stored, as when a job is moved to a photo drive right after an export.
 //!
 //! A single file that vanishes was culled. If its folder went with it, the work may be anywhere, so it stays a gap until a protected
 //! folder has it, or the owner leaves it out.
@@ -6,24 +6,27 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::ops::ControlFlow;
+use std::path::Path as FsPath;
+use std::sync::Arc;
 
-use safelight_common::{Failure, Notice, wall_millis};
+use safelight_common::{Failure, Notice, blocking, wall_millis};
 use safelight_folders::disk::Stat;
 use safelight_folders::scan::{Scan, is_work};
 use safelight_folders::tree::{Edits, Path, ancestors, is_within, last_name, package, parent, path_of};
 use safelight_store::db::backlog::{Gap, Inlet, Sample};
 
 use super::watcher::Watcher;
-use crate::backlog::{Gaps, file_gap};
+use crate::backlog::{Backlog, Gaps, file_gap};
 use crate::checkout::drive::Drive;
 use crate::checkout::folder::Folder;
+use crate::context::Library;
 
 /// Begins the name of each departure's inlet.
 const PREFIX: &str = "departed ";
 const DEPARTED: &str = "this folder was moved or deleted before its latest files were backed up. If you moved it, protect the folder \
     that holds it now";
 /// The number of files by which a folder is recognised.
-const MAX_SAMPLES: usize = 16;
+pub const MAX_SAMPLES: usize = 16;
 /// Further departures share one gap, which only the owner can end.
 const MAX_DEPARTURES: usize = 256;
 /// FAT rounds modification times to two seconds.
@@ -46,23 +49,11 @@ impl Watcher {
             let mut departures = by_gone_folder(&at, vanished);
             // Such a folder was renamed, so its other files were culled.
             departures.retain(|top, _| !moved.iter().any(|path| is_within(path, top)));
-            unstored(folder, departures)
+            unstored(&folder.library, departures)
         });
-        let backlog = &self.folder.library.backlog;
-        for (top, mut samples) in departures.await? {
-            let files = samples.len() as u64;
-            let now_ms = wall_millis();
-            let mut path = drive.at(&top).display().to_string();
-            let mut inlet = Inlet::Drive(format!("{PREFIX}{now_ms} {path}"));
-            samples.truncate(MAX_SAMPLES);
-            if backlog.inlets().into_iter().filter(is_departure).count() >= MAX_DEPARTURES {
-                path = drive.top.display().to_string();
-                inlet = Inlet::Drive(format!("{PREFIX}{path}"));
-                samples.clear();
-            }
-            let reason = Notice::from(DEPARTED).coded("folder-departed");
-            let gap = Gap { files, samples, mark: Some(now_ms), ..file_gap(reason, None) };
-            backlog.report(vec![(inlet, Gaps::from([(path, gap)]))]).await;
+        for (top, samples) in departures.await? {
+            report(&self.folder.library.backlog, &drive.at(&top), &drive.top, samples.len() as u64, samples)
+                .await;
         }
         Ok(())
     }
@@ -169,6 +160,47 @@ impl Watcher {
     }
 }
 
+/// Reports that a `job` outside the protected folders has left the drive or home folder `top` while it had this `gap`.
+pub async fn report_outside_job(
+    library: &Arc<Library>,
+    job: &FsPath,
+    top: &FsPath,
+    gap: Gap,
+) -> Result<(), Failure> {
+    // Reported before the records are read: a watcher that records these files later ends the gap itself.
+    let Some(inlet) = report(&library.backlog, job, top, gap.files, gap.samples.clone()).await else {
+        return Ok(());
+    };
+    let sampled = gap.samples.len();
+    let departures = Departures::from([(Path::new(), gap.samples)]);
+    let shared = Arc::clone(library);
+    let left = blocking(move || unstored(&shared, departures)).await?;
+    if left.values().flatten().count() < sampled {
+        library.backlog.close(|other| *other == inlet).await;
+    }
+    Ok(())
+}
+
+/// Reports the departure of `folder`, and returns its inlet. If there are too many, it is reported for `top` and returns `None`.
+async fn report(
+    backlog: &Arc<Backlog>,
+    folder: &FsPath,
+    top: &FsPath,
+    files: u64,
+    mut samples: Vec<Sample>,
+) -> Option<Inlet> {
+    let now_ms = wall_millis();
+    let has_room = backlog.inlets().into_iter().filter(is_departure).count() < MAX_DEPARTURES;
+    let path = if has_room { folder } else { top }.display().to_string();
+    let name = if has_room { format!("{PREFIX}{now_ms} {path}") } else { format!("{PREFIX}{path}") };
+    let inlet = Inlet::Drive(name);
+    samples.truncate(if has_room { MAX_SAMPLES } else { 0 });
+    let reason = Notice::from(DEPARTED).coded("folder-departed");
+    let gap = Gap { files, samples, mark: Some(now_ms), ..file_gap(reason, None) };
+    backlog.report(vec![(inlet.clone(), Gaps::from([(path, gap)]))]).await;
+    has_room.then_some(inlet)
+}
+
 fn is_departure(inlet: &Inlet) -> bool {
     matches!(inlet, Inlet::Drive(name) if name.starts_with(PREFIX))
 }
@@ -179,7 +211,7 @@ fn is_same(sample: &Sample, bytes: u64, modified_ns: i64) -> bool {
 }
 
 /// Whether the file at `path` is `sample` in its moved folder, edited or copied since.
-fn is_later(sample: &Sample, path: &std::path::Path, stat: &Stat) -> bool {
+fn is_later(sample: &Sample, path: &FsPath, stat: &Stat) -> bool {
     path.ends_with(crate::checkout::drive::as_path(&sample.path))
         && stat.modified_ns >= sample.modified_ns.saturating_sub(TIME_TOLERANCE_NS)
 }
@@ -206,14 +238,14 @@ fn by_gone_folder(drive: &Drive, vanished: Vec<Sample>) -> Departures {
 }
 
 /// Drops the files that some protected folder has recorded: they were moved there, or only their permissions had changed. Blocks.
-fn unstored(folder: &Folder, mut departures: Departures) -> Result<Departures, Failure> {
+fn unstored(library: &Arc<Library>, mut departures: Departures) -> Result<Departures, Failure> {
     if departures.is_empty() {
         return Ok(departures);
     }
     let names = departures.values().flatten().map(|sample| (last_name(&sample.path).to_vec(), Vec::new()));
     let mut recorded = BTreeMap::from_iter(names);
-    for protected in Folder::all(&folder.library) {
-        folder.store().each_record(protected.id, |key, item| {
+    for protected in Folder::all(library) {
+        protected.store().each_record(protected.id, |key, item| {
             if let Some((states, file)) = recorded.get_mut(last_name(path_of(key))).zip(item.file()) {
                 states.push((file.bytes, file.modified_ns));
             }

@@ -5,7 +5,7 @@
 mod account;
 mod cards;
 mod catalogs;
-mod departed;
+pub(super) mod departed;
 mod gathered;
 mod gathering;
 mod inner_drives;
