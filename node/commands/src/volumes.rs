@@ -73,7 +73,9 @@ pub(crate) fn volumes_named(
     here: &BTreeMap<VolumeId, (PathBuf, State)>,
     name: &VolumeName,
 ) -> Vec<VolumeId> {
-    if let Some((id, _)) = here.iter().find(|(_, (path, _))| path == name.path.as_path()) {
+    // A replacement often has the path of the drive that it replaces. The path then means the drive that is there.
+    let at_path = here.iter().filter(|(_, (path, _))| path == name.path.as_path());
+    if let Some((id, _)) = at_path.min_by_key(|(_, (_, state))| matches!(state, State::Unavailable(_))) {
         return vec![*id];
     }
     let prefix = Prefix::parse(&name.text);
@@ -115,5 +117,13 @@ mod tests {
         assert_eq!(find(&ids[0].to_string(), Path::new("/x")), Ok(ids[0]));
         assert!(find("abab", Path::new("/x")).is_err_and(|error| error.code == "several-drives"));
         assert!(find("aba", Path::new("/x")).is_err_and(|error| error.code == "no-drive"));
+
+        for [dead, replacement] in [ids, [ids[1], ids[0]]] {
+            let path = PathBuf::from("/media/USB");
+            let here =
+                [(dead, (path.clone(), state())), (replacement, (path.clone(), State::Opening))].into();
+            let name = VolumeName { text: "USB".into(), path: path.into() };
+            assert_eq!(find_volume(&node, &here, &name), Ok(replacement));
+        }
     }
 }

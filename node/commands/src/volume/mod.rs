@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use safelight_common::units::plain;
 use safelight_common::{Failure, Outcome, Progress, Reporter, Step, Verdict, VolumeName, notice};
 use safelight_core::event::Event;
+use safelight_drive::volumes::State;
 use safelight_engine::rights;
 use safelight_engine::workers::drives;
 use safelight_library::salvage::strays;
@@ -88,8 +89,13 @@ impl Action for VolumeLost {
 
     /// Nothing on it counts any more, on any node.
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<VolumeGoneDoc>, Failure> {
-        let here = app.engine.volumes.all();
+        let mut here = app.engine.volumes.all();
         let name = app.engine.volumes.resolve(self.volume).await;
+        // If a replacement has taken the path, the missing drive is meant.
+        let is_missing = |state: &State| matches!(state, State::Unavailable(_));
+        if here.values().any(|(path, state)| path == name.path.as_path() && is_missing(state)) {
+            here.retain(|_, (_, state)| is_missing(state));
+        }
         let id = app.engine.core.ask(move |node| find_volume(node, &here, &name)).await??;
         if let Some(open) = app.engine.volumes.get(&id) {
             let place = open.dir().display();
