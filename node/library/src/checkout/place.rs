@@ -6,7 +6,9 @@ use safelight_common::wall_millis;
 use safelight_drive::volumes::mounts::{drive_of, volumes_on};
 use safelight_folders::tree::{Tree, files};
 use safelight_folders::whereabouts::{DriveId, Identity, Sameness, Sighting};
-use safelight_platform::device::{Device, file_system_id, keeps_birth_times, mount_folders, removable};
+use safelight_platform::device::{
+    Device, file_system_id, keeps_birth_times, mount_folders, removable, shares,
+};
 use safelight_platform::fs::file::is_mount;
 use safelight_platform::fs::times::nanoseconds;
 use safelight_platform::path::{canonical, real};
@@ -91,7 +93,12 @@ fn drives(last: &Place) -> Vec<PathBuf> {
     let beside = last.drive.as_path().parent().map(|above| (above.to_owned(), 1));
     let mut places = Vec::from_iter(mount_folders().into_iter().chain(beside));
     let mut drives = Vec::from_iter(removable().into_iter().map(|(point, _)| point));
+    // A share that hangs must not hold up the search for a local drive.
+    let skipped = if last.is_share { Vec::new() } else { shares() };
     while let Some((place, depth)) = places.pop() {
+        if skipped.contains(&place) {
+            continue;
+        }
         let inside = (depth > 0).then(|| place.read_dir()).into_iter().flatten().flatten().flatten();
         places.extend(inside.take(MAX_DRIVES).map(|entry| (entry.path(), depth - 1)));
         if !drives.contains(&place) && is_mount(&place) {

@@ -121,6 +121,10 @@ pub fn is_persistent(path: &Path) -> bool {
     statfs(existing(path)).is_ok_and(|stat| kind(&stat) != "tmpfs")
 }
 
+pub fn shares() -> Vec<PathBuf> {
+    in_finder().iter().filter(|stat| !has_flag(stat, libc::MNT_LOCAL)).map(point).collect()
+}
+
 pub fn mounted() -> Vec<PathBuf> {
     [PathBuf::from("/")].into_iter().chain(in_finder().iter().map(point)).collect()
 }

@@ -195,6 +195,11 @@ pub fn mounted() -> Vec<PathBuf> {
     sys::mounted()
 }
 
+/// The mount points of network shares. No server is asked, so this does not hang.
+pub fn shares() -> Vec<PathBuf> {
+    sys::shares()
+}
+
 /// Lists the mount points that may be memory cards, each with a mark that changes when another is put into its reader.
 pub fn removable() -> Vec<(PathBuf, String)> {
     sys::removable()

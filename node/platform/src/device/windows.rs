@@ -245,6 +245,10 @@ pub fn is_persistent(path: &Path) -> bool {
     Volume::of(existing(path)).is_ok_and(|volume| volume.kind != DRIVE_RAMDISK)
 }
 
+pub fn shares() -> Vec<PathBuf> {
+    letters(&[DRIVE_REMOTE]).map(PathBuf::from).collect()
+}
+
 pub fn mounted() -> Vec<PathBuf> {
     let has_medium = |root: &String| kind(root) == DRIVE_REMOTE || Volume::at(root.clone()).is_ok();
     letters(&[DRIVE_REMOVABLE, DRIVE_FIXED, DRIVE_REMOTE]).filter(has_medium).map(PathBuf::from).collect()

@@ -53,6 +53,7 @@ struct Pace {
     files: u32,
     hears_all: bool,
     is_first_look: bool,
+    last_whole_scan: Duration,
 }
 
 impl Pace {
@@ -65,7 +66,18 @@ impl Pace {
             files: 0,
             hears_all: false,
             is_first_look: true,
+            last_whole_scan: Duration::MAX,
         }
+    }
+
+    /// The cost that pauses are based on: that of this scan or of the last whole one, whichever is less. Otherwise a drive that hung
+    /// once would not be scanned for minutes afterwards.
+    fn usual_cost(&mut self, cost: Duration, is_whole: bool) -> Duration {
+        let usual = cost.min(self.last_whole_scan);
+        if is_whole {
+            self.last_whole_scan = cost;
+        }
+        usual
     }
 
     /// Notes a round, with the cost of its look if that was at everything.
@@ -147,7 +159,7 @@ pub async fn keep(folder: Folder, subject: WatchTarget, watched: Option<WatchedF
         let cost = match watcher.round().await {
             Ok(cost) => cost,
             Err(failure) => {
-                watcher.report_trouble(failure.message).await;
+                watcher.report_if_stuck(watcher.report_trouble(failure.message)).await;
                 (watcher.within, watcher.waits, watcher.pace.rescan) =
                     (None, false, Instant::now() + timing().folder_rescan);
                 Duration::ZERO
@@ -206,8 +218,8 @@ impl Watcher {
             self.within = None;
         }
         let begun = Instant::now();
-        let (drive, mut scan, hears_all) = self.scan().await?;
-        let cost = begun.elapsed();
+        let (drive, mut scan, hears_all) = self.report_if_stuck(self.mount_and_scan()).await?;
+        let cost = self.pace.usual_cost(begun.elapsed(), hears_all.is_some());
         self.hints.take_writes();
         if let Some(hears_all) = hears_all {
             self.pace.hears_all = hears_all;
@@ -282,16 +294,17 @@ impl Watcher {
         }
     }
 
-    /// If it covered everything, it also returns whether the system tells of every change from now on.
-    async fn scan(&self) -> Result<(Drive, Scan, Option<bool>), Failure> {
-        let mut scanning = std::pin::pin!(self.mount_and_scan());
-        if let Ok(scanned) = tokio::time::timeout(self.pace.patience, &mut scanning).await {
-            return scanned;
+    /// Waits for `work` on the drive, and counts the folder as not backed up if that takes too long.
+    async fn report_if_stuck<T>(&self, work: impl Future<Output = T>) -> T {
+        let mut work = std::pin::pin!(work);
+        if let Ok(done) = tokio::time::timeout(self.pace.patience, &mut work).await {
+            return done;
         }
         self.report_stuck("its drive is busy, or does not answer".into()).await;
-        scanning.await
+        work.await
     }
 
+    /// If the scan covered everything, this also returns whether the system reports every change from now on.
     async fn mount_and_scan(&self) -> Result<(Drive, Scan, Option<bool>), Failure> {
         super::renamed::report(&self.folder).await;
         let mounted = self.folder.with(|folder| folder.mount(false)).await?;
@@ -369,5 +382,19 @@ impl Watcher {
             (None, Some(_)) if !self.waits => Alarm::end(engine, &folder.path).await,
             _ => Ok(()),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_scan_that_hung_lengthens_no_pause_and_two_slow_ones_do() {
+        let quick = Duration::from_millis(20);
+        let slow = Duration::from_secs(90);
+        let mut pace = Pace::new();
+        let costs = [quick, slow, quick, slow, slow].map(|cost| pace.usual_cost(cost, true));
+        assert_eq!(costs, [quick, quick, quick, quick, slow]);
     }
 }

@@ -13,7 +13,7 @@ use super::mounts::{Mount, Mounts};
 /// Deepest stack of devices that is followed: an image on a thin volume on encryption on RAID is eight.
 const MAX_STACK: usize = 16;
 /// Types of file systems that are on another machine.
-const NETWORK: [&str; 15] = [
+pub(super) const NETWORK: [&str; 15] = [
     "afs",
     "ceph",
     "cifs",

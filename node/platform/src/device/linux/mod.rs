@@ -154,6 +154,10 @@ pub fn mounted() -> Vec<PathBuf> {
     mounts().of_people().into_iter().map(Path::to_owned).collect()
 }
 
+pub fn shares() -> Vec<PathBuf> {
+    mounts().of_kinds(&below::NETWORK).map(|mount| mount.point.clone()).collect()
+}
+
 pub fn removable() -> Vec<(PathBuf, String)> {
     let mounts = mounts();
     let marked = mounts.removable().map(|mount| {

@@ -103,6 +103,10 @@ impl Mounts {
         mounts.into_iter().map(|mount| mount.point.as_path()).collect()
     }
 
+    pub fn of_kinds(&self, kinds: &[&str]) -> impl Iterator<Item = &Mount> {
+        self.0.iter().filter(|mount| kinds.contains(&mount.kind.as_str()))
+    }
+
     /// Those that a memory card may be: on a device of this computer, and not the system's own.
     pub fn removable(&self) -> impl Iterator<Item = &Mount> {
         let is_local = |mount: &&Mount| mount.source.starts_with("/dev/") || mount.kind.ends_with("fat");
