@@ -189,19 +189,21 @@ fn a_drive_that_is_away_is_not_safe_once_less_is_left_out() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_share_that_hangs_does_not_keep_a_drive_beside_it_from_being_found() {
+fn a_working_folder_on_a_share_that_hangs_does_not_hold_up_the_drive_beside_it() {
     let cluster = Cluster::easily_safe();
     let [point, renamed, share_point, served, image] =
         ["media/T7", "media/T7 1", "media/nas", "served", "image"].map(|name| cluster.place(name));
     let Some(drive) = Plugged::at(&point, &image, "ext4") else { return };
     fs::create_dir(&served).expect("made");
-    let share = match crate::support::drive::Share::mount_without_change_times(&served, share_point) {
+    let share = match crate::support::drive::Share::mount_without_change_times(&served, share_point.clone()) {
         Ok(share) => share,
         Err(why) => return crate::skip::skip(&["fuse"], why),
     };
+    cluster.ask("studio", &words!["config", "working.folder", share_point.join("Jobs")]).done();
     write(&point, "Adams/1.jpg", b"a photo");
     cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
     until_files(&cluster, "Adams", 1);
+    cluster.until("studio", "both folders were scanned", |status| status["verdict"] == "safe");
 
     share.hang();
     drop(drive);

@@ -314,8 +314,9 @@ impl Folder {
     }
 
     fn mounted(&self, place: Place) -> Mounted {
-        let working =
-            working_folder(self.store()).filter(|_| !self.is_working()).map(|working| real(&working));
+        let working = working_folder(self.store())
+            .filter(|_| !self.is_working())
+            .map(|working| last_top(self.store(), &working));
         let exclusions =
             Exclusions::new(&WatchSettings::of(self.store()).patterns_of(&self.path)).unwrap_or_default();
         Mounted {
@@ -329,6 +330,11 @@ impl Folder {
     /// The path that people see it under: its own, unless its drive has another name. Never blocks.
     pub fn now_at(&self) -> PathBuf {
         self.library.watches.now_at(&self.path)
+    }
+
+    /// See [`last_top`].
+    pub(crate) fn last_top(&self) -> PathBuf {
+        last_top(self.store(), &self.path)
     }
 
     fn probes(&self) -> Result<Tree, Failure> {
@@ -381,4 +387,11 @@ pub fn author() -> Result<Author, Failure> {
     static RUN: std::sync::OnceLock<u64> = std::sync::OnceLock::new();
     let nonce = u64::from_le_bytes(random()?);
     Ok(Author { run: *RUN.get_or_init(|| nonce | 1), nonce })
+}
+
+/// Where the folder that was added as `path` was last found, without links. One folder's watcher must not resolve another's path:
+/// that may be on a share which hangs. Blocks.
+fn last_top(store: &Store, path: &Path) -> PathBuf {
+    let place = store.folder(FolderId::of(path)).ok().flatten().and_then(|state| state.place);
+    place.map_or_else(|| real(path), |place| place.top.as_path().to_owned())
 }

@@ -29,7 +29,7 @@ impl Watcher {
 
 /// Blocks.
 fn check(folder: &Folder, links: &[PathBuf]) -> (Gaps, Option<Notice>) {
-    let protected = Vec::from_iter(Folder::all(&folder.library).iter().map(|one| real(&one.now_at())));
+    let protected = Vec::from_iter(Folder::all(&folder.library).iter().map(Folder::last_top));
     let is_protected = |target: &Path| protected.iter().any(|top| target.starts_with(top));
     let mut before = folder.library.backlog.gaps(&folder.inlet());
     before.retain(|_, gap| gap.reason.code() == LEADS_OUT);

@@ -5,7 +5,6 @@
 
 use std::path::{Path, PathBuf};
 
-use safelight_platform::path::real;
 use safelight_store::db::backlog::Inlet;
 use safelight_store::db::folders::Place;
 
@@ -58,7 +57,7 @@ pub async fn forget_within(folder: &Folder, place: &Place) {
 pub async fn report_displaced(folder: &Folder) -> Option<PathBuf> {
     let found = folder.with(|folder| {
         let is_protected = |top: &PathBuf| {
-            Folder::all(&folder.library).iter().any(|other| top.starts_with(real(&other.now_at())))
+            Folder::all(&folder.library).iter().any(|other| top.starts_with(other.last_top()))
         };
         Ok(folder.displaced().filter(|top| !is_protected(top)).zip(folder.state()?.displaced))
     });

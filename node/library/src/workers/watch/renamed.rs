@@ -9,7 +9,6 @@ use safelight_common::clutter::is_system_folder;
 use safelight_common::{Failure, Notice, Step, notice};
 use safelight_folders::tree::{Tree, is_missing};
 use safelight_platform::fs::file::is_mount;
-use safelight_platform::path::real;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::Presence;
 use safelight_store::db::backlog::{Gap, Inlet};
@@ -151,7 +150,7 @@ fn sample(folder: &Folder) -> Result<Tree, Failure> {
 
 /// Finds the nearest unprotected folders that have most of `sample`. Blocks.
 fn search(folder: &Folder, place: &Place, sample: &Tree) -> Vec<PathBuf> {
-    let protected = Vec::from_iter(Folder::all(&folder.library).iter().map(|one| real(&one.now_at())));
+    let protected = Vec::from_iter(Folder::all(&folder.library).iter().map(Folder::last_top));
     let is_candidate = |entry: &DirEntry| {
         entry.file_type().is_dir()
             && !is_system_folder(entry.file_name())
