@@ -41,12 +41,12 @@ fn a_drive_with_originals_is_not_retired_until_their_folder_is_given_up() {
     cluster.until("friend", "it may go", has_retired_drive);
 }
 
-#[test]
-fn a_drive_with_the_backup_of_a_guest_is_not_retired_and_its_loss_reaches_the_guest() {
+/// A guest whose shoot is safe only with the drive "Big" of its host. Returns the guest, the host and that drive.
+fn guest_on_the_hosts_drive() -> Option<(Cluster, Cluster, Plugged)> {
     let guest = Cluster::easily_safe();
     let host = Cluster::easily_safe();
     let drive = host.place("Big");
-    let Some(plugged) = Plugged::at(&drive, &host.place("image"), "ext4") else { return };
+    let plugged = Plugged::at(&drive, &host.place("image"), "ext4")?;
     let backup = drive.join("Safelight");
     host.ask("studio", &words!["volume", "add", format!("{},media=usb", backup.display())]).done();
     let room = format!("{},media=usb,capacity=50MB", drive.join("Anna").display());
@@ -57,7 +57,25 @@ fn a_drive_with_the_backup_of_a_guest_is_not_retired_and_its_loss_reaches_the_gu
     one(&guest.place("card"), "1.CR3", 1, 100_000);
     guest.ingest("studio", &guest.place("card"), "Adams");
     guest.until_safe("studio", "Adams");
+    Some((guest, host, plugged))
+}
 
+#[test]
+fn a_guest_stops_counting_on_a_missing_drive_when_its_host_adds_another() {
+    let Some((guest, host, plugged)) = guest_on_the_hosts_drive() else { return };
+    drop(plugged);
+    let added = host.ask("studio", &words!["volume", "add", host.place("New")]);
+    assert!(added.err.contains("their library no longer counts on it"), "{added:#?}");
+    guest.until("studio", "it is at risk", |status| status["verdict"] == "at-risk");
+
+    let _plugged = Plugged::at(&host.place("Big"), &host.place("image"), "ext4");
+    guest.until_safe("studio", "Adams");
+}
+
+#[test]
+fn a_drive_with_the_backup_of_a_guest_is_not_retired_and_its_loss_reaches_the_guest() {
+    let Some((guest, host, plugged)) = guest_on_the_hosts_drive() else { return };
+    let backup = host.place("Big").join("Safelight");
     host.ask("studio", &words!["volume", "retire", backup]).done();
     let status =
         host.until("studio", "it names the guest", |status| warns(status, "the backup that you keep for"));

@@ -23,8 +23,8 @@ use safelight_proto::record::Leaver;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::PAUSE;
 use super::error::VolumeError;
+use super::{PAUSE, guests};
 use crate::action::Action;
 use crate::app::App;
 use crate::departure::say_retired;
@@ -67,6 +67,7 @@ impl Action for VolumeAdd {
                 let spec = VolumeSpec { library: app.engine.library_id, media, capacity, site: None };
                 let made = FsVolume::create(&arg.path, spec).await.map_err(failed)?;
                 made.shutdown().await;
+                guests::report_new_drive(app, reporter).await?;
                 made.id()
             }
         };

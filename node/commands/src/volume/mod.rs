@@ -2,13 +2,13 @@
 
 pub mod add;
 pub mod error;
+mod guests;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::units::plain;
-use safelight_common::{Failure, Outcome, Progress, Reporter, Step, Verdict, VolumeName, notice};
+use safelight_common::{Failure, Outcome, Progress, Reporter, Verdict, VolumeName};
 use safelight_core::event::Event;
 use safelight_drive::volumes::State;
 use safelight_engine::rights;
@@ -119,37 +119,10 @@ impl Action for VolumeLost {
         app.engine.core.settle(Event::Say(words)).await?;
         app.engine.volumes.set_left(id, true);
         if own {
-            report_loss_to_guests(app, id, reporter).await?;
+            guests::report_loss(app, id, reporter).await?;
         }
         gone(app, VolumeDoc { state: VolumeState::Lost, ..volume }, false).await
     }
-}
-
-/// Declares the guests' volumes dead that went missing with the drive of `lost`. Otherwise their libraries would count on them for
-/// weeks. Such a volume counts again if it turns up.
-async fn report_loss_to_guests(app: &App, lost: VolumeId, reporter: &Reporter) -> Result<(), Failure> {
-    let device =
-        app.engine.core.ask(move |node| Some(node.manifest().volume(&lost)?.1.device.clone())).await?;
-    for (name, guest) in app.hosting.guests() {
-        let Ok(guest) = guest else { continue };
-        drives::check_drives(&guest).await?;
-        let device = device.clone();
-        let dead = guest.core.ask(move |node| {
-            let volumes = node.manifest().each_volume().map(|(_, info)| info);
-            let missing = volumes.filter(|info| info.absent != 0 && Some(&info.device) == device.as_ref());
-            Vec::from_iter(missing.filter_map(|info| node.dead_volume_record(&info.volume)))
-        });
-        let dead = dead.await?;
-        if !dead.is_empty() {
-            guest.core.settle(Event::Say(dead)).await?;
-            reporter.notice(notice!(
-                "The backup that you keep for {} was on that drive, too. Their library no longer counts on it. Next: {}",
-                plain(&name),
-                Step::Guests
-            ));
-        }
-    }
-    Ok(())
 }
 
 /// Says that a silent volume has not been replaced by one that was added since, so that it is trusted again.
