@@ -152,6 +152,29 @@ fn a_named_job_counts_on_when_it_is_moved_out_of_sight_until_a_protected_folder_
 }
 
 #[test]
+fn a_renamed_job_with_nested_photos_is_noticed_and_protected_as_a_whole() {
+    let mut cluster = Cluster::easily_safe();
+    let point = cluster.place("media/Finished");
+    let Some(_drive) = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M") else { return };
+    let jobs = cluster.place("Jobs");
+    let photo = "a photo of the wedding".repeat(40).into_bytes();
+    write(&jobs, "Okafor/1.jpg", &photo);
+    write(&point, "Jobs/Castle/Card A/DCIM/100CANON/1.jpg", &photo);
+    write(&point, "Jobs/Castle/Export/1.jpg", b"an export");
+    write(&point, "Jobs/Lake/RAW/Camera A/1.jpg", &photo);
+    write(&point, "Jobs/Lake/RAW/Camera A/1.xmp", b"5 stars");
+    write(&point, "Jobs/Lake/RAW/Camera B/1.jpg", &photo);
+    cluster.stop("studio");
+    let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+
+    let status = cluster
+        .until("studio", "both are named", |status| named(status) == ["Castle/Export", "Lake/RAW/Camera A"]);
+    let advice = |at: usize| status["not_backed_up"]["named"][at]["reason"].as_str().expect("a reason");
+    assert!(advice(0).ends_with("Jobs/Castle`") && advice(1).ends_with("Finished/Jobs`"), "{status:#}");
+}
+
+#[test]
 fn a_job_counts_also_if_it_lies_loose_on_a_drive_or_in_the_home_folder() {
     let mut cluster = Cluster::easily_safe();
     let point = cluster.place("media/Client");

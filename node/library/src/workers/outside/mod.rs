@@ -278,7 +278,7 @@ fn survey(
     // A search that ran out of time proves nothing about the jobs that it did not reach.
     gaps.retain(|path, _| !jobs.is_complete && !jobs.found.contains_key(Path::new(path)));
     for (job, new_work) in jobs.found.iter().filter(|(_, new_work)| new_work.files > 0) {
-        let advice = if is_home && job == top { loose_files_advice() } else { advice(job, top) };
+        let advice = new_work.folder_to_protect.as_deref().map_or_else(loose_files_advice, advice);
         let gap = Gap {
             files: new_work.files,
             is_under_way: !new_work.is_settled,
@@ -324,9 +324,8 @@ fn loose_files_advice() -> Notice {
     )
 }
 
-fn advice(job: &Path, top: &Path) -> Notice {
-    let above = job.parent().filter(|_| job != top);
-    let step = Step::WatchJobs { folder: above.unwrap_or(job).display().to_string() };
+fn advice(folder_to_protect: &Path) -> Notice {
+    let step = Step::WatchJobs { folder: folder_to_protect.display().to_string() };
     notice!(
         "job-outside",
         "this folder is outside your protected folders, and has new or changed work among your jobs. If you work on it here, protect it: `{}`",

@@ -40,6 +40,8 @@ const SAMPLE_PHOTOS: usize = 16;
 const MIN_PHOTO_BYTES: u64 = 256;
 /// An older file is not read if the library has one of its length.
 const RECENT: Duration = Duration::from_secs(30 * 86_400);
+/// Usual names for the part of a job that has its photos, in lower case.
+const PHOTO_FOLDERS: [&str; 7] = ["capture", "dcim", "jpeg", "jpg", "originals", "raw", "raws"];
 /// The number of files in each half of a [`Sample`].
 const SAMPLE_FILES: usize = 32;
 /// A larger file that is not in a camera's format is not read for a [`Sample`]. Its length alone stands for it.
@@ -81,6 +83,8 @@ pub struct NewWork {
     pub mark: u64,
     /// Some finished files, by which the job is recognised if it is moved into a protected folder.
     pub samples: Vec<backlog::Sample>,
+    /// `None` for loose files in the home folder, which have to be moved instead.
+    pub folder_to_protect: Option<PathBuf>,
 }
 
 /// The names of the library's shoots, each as its words. Numbers do not count, since people add and drop dates.
@@ -289,11 +293,16 @@ impl Run<'_> {
         Ok(false)
     }
 
-    /// The other folders in a folder that holds mostly `jobs`. They are new jobs, or more parts of one, such as `Exports` beside `RAW`.
+    /// The other folders in a folder that holds mostly `jobs`, at any depth. They are new jobs, or more parts of one, such as
+    /// `Exports` beside `RAW/Camera A`. The top of a drive holds all kinds of things, so only jobs that lie right there count for it.
     fn beside(&self, jobs: &BTreeMap<PathBuf, NewWork>) -> Vec<PathBuf> {
         let mut all = Vec::new();
         let below_top = jobs.keys().filter(|job| *job != self.top);
-        for above in BTreeSet::from_iter(below_top.filter_map(|job| job.parent())) {
+        let parents = below_top.filter_map(|job| job.parent());
+        let above_jobs = parents.flat_map(|parent| {
+            parent.ancestors().take_while(move |above| *above == parent || self.is_below_top(above))
+        });
+        for above in BTreeSet::from_iter(above_jobs) {
             let holds_job = |folder: &PathBuf| {
                 jobs.range(folder.clone()..).next().is_some_and(|(job, _)| job.starts_with(folder))
             };
@@ -307,6 +316,27 @@ impl Run<'_> {
         all
     }
 
+    fn is_below_top(&self, folder: &Path) -> bool {
+        folder != self.top && folder.starts_with(self.top)
+    }
+
+    /// The folder to protect for `job`. That may be only the part of a job that has its photos, so the folders that merely wrap it
+    /// are included: later exports may land in any of them.
+    fn folder_to_protect(&self, job: &Path) -> PathBuf {
+        let is_wrapper = |folder: &Path| {
+            let name = folder.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+            PHOTO_FOLDERS.contains(&name.as_str()) || self.list(folder).folders.len() == 1
+        };
+        let mut folder = job.parent().filter(|_| job != self.top).unwrap_or(job);
+        // The home folder is never protected as a whole.
+        let may_include =
+            |above: &&Path| self.is_below_top(above) || *above == self.top && !self.search.is_home;
+        while let Some(above) = folder.parent().filter(may_include).filter(|_| is_wrapper(folder)) {
+            folder = above;
+        }
+        folder.to_owned()
+    }
+
     fn new_work(&mut self, job: &Path, counts: fn(&Path) -> bool) -> Result<NewWork, StoreError> {
         let mut new_work = NewWork::default();
         let mut folders = vec![job.to_owned()];
@@ -315,6 +345,7 @@ impl Run<'_> {
             folders.extend(listing.folders);
             self.count_new(job, &listing.files, counts, &mut new_work)?;
         }
+        new_work.folder_to_protect = (new_work.files > 0).then(|| self.folder_to_protect(job));
         Ok(new_work)
     }
 
