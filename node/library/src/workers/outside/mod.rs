@@ -3,6 +3,8 @@
 //! The owner takes such a job for backed up, but no watcher sees her later edits. It counts as a gap while it has files that the
 //! library lacks. The gap is filed under its drive, so it lasts while that is unplugged.
 
+mod fingerprint;
+mod sample;
 mod search;
 mod undecided;
 
@@ -28,8 +30,9 @@ use safelight_store::db::folders::FolderId;
 use safelight_store::{Store, StoreError};
 use tokio::sync::watch;
 
-use self::search::{Readings, Search, ShootNames};
-use self::undecided::Sample;
+use self::fingerprint::Readings;
+use self::sample::Sample;
+use self::search::{Search, ShootNames};
 use super::watch::departed::report_outside_job;
 use crate::backlog::{Gaps, file_gap};
 use crate::camera_folders::made_by_cameras;

@@ -3,16 +3,13 @@
 //! A drive may hold years of photos, so files are compared by their length first, and camera formats then by their first megabyte.
 //! That is enough to raise a gap. Nothing is cleared or erased because of it. All of this blocks.
 
-use std::cmp::Reverse;
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 use std::fs::Metadata;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use safelight_common::{Content, timing, wall_millis};
-use safelight_core::files::{Rank, is_photo, split};
+use safelight_common::timing;
 use safelight_drive::folder::marker::Marker;
 use safelight_folders::exclude::Exclusions;
 use safelight_folders::names::caseless;
@@ -23,9 +20,11 @@ use safelight_platform::path::portable;
 use safelight_proto::id::Hash;
 use safelight_store::db::backlog;
 use safelight_store::{Store, StoreError};
-use serde::{Deserialize, Serialize};
 
-use super::undecided::Sample;
+use super::fingerprint::{
+    Fingerprint, MIN_PHOTO_BYTES, RECENT, Reading, Readings, age, is_picture, is_picture_or_sidecar,
+};
+use super::sample::{Sample, Sampler};
 use crate::workers::watch::departed::MAX_SAMPLES;
 
 /// Deep enough for `Archive/2026/Weddings/Smith/RAW`.
@@ -33,45 +32,10 @@ const MAX_DEPTH: usize = 5;
 const MAX_FOLDERS: usize = 4096;
 /// Less than the timeout for a drive.
 const MAX_TIME: Duration = Duration::from_secs(10);
-const MAX_READINGS: usize = 100_000;
 /// The number of photos by which a folder is recognised.
 const SAMPLE_PHOTOS: usize = 16;
-/// Smaller pictures are icons, which many folders share.
-const MIN_PHOTO_BYTES: u64 = 256;
-/// An older file is not read if the library has one of its length.
-const RECENT: Duration = Duration::from_secs(30 * 86_400);
 /// Usual names for the part of a job that has its photos, in lower case.
 const PHOTO_FOLDERS: [&str; 7] = ["capture", "dcim", "jpeg", "jpg", "originals", "raw", "raws"];
-/// The number of files in each half of a [`Sample`].
-const SAMPLE_FILES: usize = 32;
-/// A larger file that is not in a camera's format is not read for a [`Sample`]. Its length alone stands for it.
-const MAX_SAMPLED_BYTES: u64 = 1 << 20;
-
-/// A cache of file hashes, keyed by path, length, mtime and ctime. The ctime is needed because an editor can restore the mtime.
-pub type Readings = HashMap<(PathBuf, u64, i64, i64), Reading>;
-
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub enum Reading {
-    Head([u8; 16]),
-    Whole([u8; 32]),
-}
-
-/// Enough of a file to look it up in the library once its drive is gone.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub struct Fingerprint {
-    bytes: u64,
-    reading: Option<Reading>,
-}
-
-impl Fingerprint {
-    pub fn is_in_library(&self, store: &Store) -> Result<bool, StoreError> {
-        match self.reading {
-            None => store.has_file_of_length(self.bytes),
-            Some(Reading::Head(head)) => store.has_file_like(self.bytes, head),
-            Some(Reading::Whole(hash)) => Ok(!store.rolls_listing(self.bytes, Hash(hash))?.is_empty()),
-        }
-    }
-}
 
 /// The files of a job that the library lacks.
 #[derive(Debug, Clone, Default)]
@@ -148,22 +112,14 @@ struct Run<'a> {
     /// The file names recorded for each content hash. Cached, because thousands of sidecars can have the same content.
     names: HashMap<Hash, HashSet<String>>,
     deadline: Instant,
-    /// The pictures and sidecars that a sample is chosen from, folder by folder.
-    candidates: Vec<Vec<Candidate>>,
-}
-
-struct Candidate {
-    path: PathBuf,
-    meta: Metadata,
-    modified_ns: i64,
 }
 
 impl Search<'_> {
     /// The search is breadth-first, so a job is found at its top folder.
     pub fn run(&self, top: &Path, readings: &mut Readings) -> Result<Jobs, StoreError> {
         let deadline = Instant::now() + MAX_TIME;
-        let mut run =
-            Run { search: self, top, readings, names: HashMap::new(), deadline, candidates: Vec::new() };
+        let mut run = Run { search: self, top, readings, names: HashMap::new(), deadline };
+        let mut sampler = Sampler::default();
         let mut found = BTreeMap::new();
         let is_covered = top.ancestors().any(|above| self.covered.contains(above));
         let mut queue = VecDeque::from_iter((!is_covered).then(|| (top.to_owned(), 0)));
@@ -180,14 +136,15 @@ impl Search<'_> {
             let new_work = if is_job { run.new_work(&folder, |_| true)? } else { NewWork::default() };
             if run.is_late() {
                 found.extend((new_work.files > 0).then_some((folder, new_work)));
-                return Ok(Jobs { found, is_complete: false, sample: run.sample()? });
+                let sample = sampler.finish(found.keys(), self.store, run.readings)?;
+                return Ok(Jobs { found, is_complete: false, sample });
             }
             if is_job {
                 found.insert(folder, new_work);
                 continue;
             }
             if self.takes_sample {
-                run.add_candidates(&folder, listing.files);
+                sampler.add(&folder, listing.files);
             }
             if depth < MAX_DEPTH && queue.len() < MAX_FOLDERS {
                 queue.extend(listing.folders.into_iter().map(|below| (below, depth + 1)));
@@ -197,28 +154,9 @@ impl Search<'_> {
             let new_work = run.new_work(&folder, is_picture)?;
             found.extend((new_work.files > 0).then_some((folder, new_work)));
         }
-        // The search has reported these folders after all.
-        run.candidates.retain(|files| !found.keys().any(|job| files[0].path.starts_with(job)));
-        Ok(Jobs { found, is_complete: true, sample: run.sample()? })
+        let sample = sampler.finish(found.keys(), self.store, run.readings)?;
+        Ok(Jobs { found, is_complete: true, sample })
     }
-}
-
-impl Candidate {
-    fn can_show_job(&self) -> bool {
-        is_picture(&self.path) && self.meta.len() >= MIN_PHOTO_BYTES
-    }
-}
-
-fn has_camera_format(path: &Path) -> bool {
-    is_photo(split(&portable(path)).1)
-}
-
-fn is_picture(path: &Path) -> bool {
-    Rank::of(path.as_os_str().as_encoded_bytes()) < Rank::Sidecar
-}
-
-fn is_picture_or_sidecar(path: &Path) -> bool {
-    Rank::of(path.as_os_str().as_encoded_bytes()) <= Rank::Sidecar
 }
 
 impl Run<'_> {
@@ -386,68 +324,9 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// A job that this computer has not heard of was put on the drive recently, so older folders are skipped.
-    fn add_candidates(&mut self, folder: &Path, files: Vec<PathBuf>) {
-        if !folder.symlink_metadata().is_ok_and(|meta| age(Times::at(folder, &meta).modified_ns) < RECENT) {
-            return;
-        }
-        let wanted = files.into_iter().filter(|path| is_picture_or_sidecar(path));
-        let described = wanted.filter_map(|path| {
-            let meta = path.symlink_metadata().ok().filter(|meta| meta.len() > 0)?;
-            Some(Candidate { modified_ns: Times::at(&path, &meta).modified_ns, path, meta })
-        });
-        let mut files = Vec::from_iter(described);
-        files.sort_by_key(|file| Reverse(file.modified_ns));
-        // The oldest picture is the one most likely to have come with the job.
-        let oldest = files.iter().rposition(Candidate::can_show_job).filter(|at| *at >= SAMPLE_FILES);
-        let oldest = oldest.map(|at| files.swap_remove(at));
-        files.truncate(SAMPLE_FILES);
-        files.extend(oldest);
-        self.candidates.extend((!files.is_empty()).then_some(files));
-    }
-
-    fn sample(&mut self) -> Result<Sample, StoreError> {
-        let mut folders = std::mem::take(&mut self.candidates);
-        folders.sort_by_key(|files| Reverse(files[0].modified_ns));
-        let pictures = folders.iter().filter_map(|files| files.iter().rfind(|file| file.can_show_job()));
-        let mut newest = Vec::from_iter(folders.iter().flatten());
-        newest.sort_by_key(|file| Reverse(file.modified_ns));
-        Ok(Sample {
-            pictures: self.unknown_among(pictures)?,
-            newest: self.unknown_among(newest.into_iter())?,
-        })
-    }
-
-    fn unknown_among<'a>(
-        &mut self,
-        files: impl Iterator<Item = &'a Candidate>,
-    ) -> Result<Vec<Fingerprint>, StoreError> {
-        let mut unknown = Vec::new();
-        for Candidate { path, meta, .. } in files.take(SAMPLE_FILES) {
-            let is_cheap = has_camera_format(path) || meta.len() <= MAX_SAMPLED_BYTES;
-            let reading = if is_cheap { self.reading(path, meta) } else { None };
-            let file = Fingerprint { bytes: meta.len(), reading };
-            if !file.is_in_library(self.search.store)? {
-                unknown.push(file);
-            }
-        }
-        Ok(unknown)
-    }
-
-    /// `None` if the file is not read, such as one that is only in a cloud.
-    fn reading(&mut self, path: &Path, meta: &Metadata) -> Option<Reading> {
-        let times = Times::at(path, meta);
-        let key = (path.to_owned(), meta.len(), times.modified_ns, times.changed_ns);
-        let reading = self.readings.get(&key).copied().or_else(|| read(path).ok())?;
-        if self.readings.len() < MAX_READINGS {
-            self.readings.insert(key, reading);
-        }
-        Some(reading)
-    }
-
     /// `None` if the file is not read.
     fn is_known(&mut self, path: &Path, meta: &Metadata) -> Result<Option<bool>, StoreError> {
-        let Some(reading) = self.reading(path, meta) else { return Ok(None) };
+        let Some(reading) = self.readings.of(path, meta) else { return Ok(None) };
         let is_stored =
             Fingerprint { bytes: meta.len(), reading: Some(reading) }.is_in_library(self.search.store)?;
         Ok(Some(match reading {
@@ -478,20 +357,6 @@ fn without_version_mark(name: &str) -> String {
     let unmarked =
         name.rsplit_once(" (").and_then(|(stem, rest)| Some([stem, rest.split_once(')')?.1].concat()));
     unmarked.unwrap_or_else(|| name.to_owned())
-}
-
-/// An edit of a TIFF or a catalog can keep its length and its beginning. One of a camera's formats does not.
-fn read(path: &Path) -> io::Result<Reading> {
-    if has_camera_format(path) {
-        Content::read_head(path).map(Reading::Head)
-    } else {
-        Content::read(path).map(|content| Reading::Whole(content.hash.0))
-    }
-}
-
-/// A time that lies ahead counts by its distance, so that a wrong clock keeps no file fresh.
-fn age(time_ns: i64) -> Duration {
-    Duration::from_millis((time_ns / 1_000_000).abs_diff(wall_millis() as i64))
 }
 
 #[cfg(test)]

@@ -13,21 +13,13 @@ use safelight_store::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 
 use super::PREFIX;
-use super::search::Fingerprint;
+use super::fingerprint::Fingerprint;
+use super::sample::Sample;
 use crate::backlog::{Gaps, file_gap};
 
 const KEY: &str = "undecided-drives";
 /// Beyond this, the drive with the oldest sample is forgotten.
 const MAX_DRIVES: usize = 16;
-
-/// Files of one drive that the library lacked at its last search.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct Sample {
-    /// One picture from each of several folders. If the library gets one of them, the drive holds a job.
-    pub pictures: Vec<Fingerprint>,
-    /// The pictures and sidecars that were saved last.
-    pub newest: Vec<Fingerprint>,
-}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Drive {
