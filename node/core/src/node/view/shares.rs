@@ -184,20 +184,20 @@ mod tests {
 
     #[test]
     fn a_share_outside_the_local_network_counts_as_lost_with_any_place_but_a_cloud() {
-        for (has_distant_server, media, is_lost_with_friend) in
+        for (has_distant_server, media, is_lost_with_office) in
             [(true, Media::Hdd, true), (false, Media::Hdd, false), (true, Media::Cloud, false)]
         {
-            let mut fixture = beside(Role::Vault, "friend", "10.0.1.6");
+            let mut fixture = beside(Role::Vault, "office", "10.0.1.6");
             put_on(&mut fixture, OTHER, media, "disk own");
             let Body::Volume(info) = volume_info(STUDIO, Media::Nas) else { unreachable!() };
             let share = VolumeInfo { has_distant_server, trust_declared: false, ..*info };
             fixture.receive(STUDIO, share.into());
             let is_lost = |topology: &Topology| {
                 let share = topology.volume(volume(STUDIO)).expect("the share");
-                share.sites().any(|site| site.name() == "friend")
+                share.sites().any(|site| site.name() == "office")
             };
             let topology = fixture.state.topology_of(|_, _| true);
-            assert_eq!(is_lost(&topology), is_lost_with_friend, "{has_distant_server} {media}");
+            assert_eq!(is_lost(&topology), is_lost_with_office, "{has_distant_server} {media}");
             assert!(!is_lost(&topology.with_shares_apart()), "a guess must not make a shard look redundant");
         }
     }
