@@ -14,6 +14,7 @@ mod rule;
 mod tombstone;
 mod trash;
 mod verified;
+mod volume;
 
 use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
 use prost::Message;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::tombstone::{ids_from_bytes, ids_to_bytes};
-use super::{node, rule, trash, *};
+use super::{node, rule, trash, volume, *};
 use crate::id::{CodingId, Hash, RollId, ShootId, VolumeId};
 use crate::schema;
 use crate::schema::claim::Body as Wire;
@@ -21,7 +21,7 @@ pub(super) fn to_schema(body: &Body) -> Wire {
         }),
         Body::Delegate(b) => Wire::Delegate(schema::Delegate { node: b.node.0.to_vec() }),
         Body::Node(b) => Wire::Node(node::to_schema(b)),
-        Body::Volume(b) => Wire::Volume(volume_to_schema(b)),
+        Body::Volume(b) => Wire::Volume(volume::to_schema(b)),
         Body::Roll(b) => Wire::Roll(roll_to_schema(b)),
         Body::Coding(b) => Wire::Coding(schema::Coding {
             roll: b.roll.0.to_vec(),
@@ -87,7 +87,7 @@ pub(super) fn from_schema(body: Wire) -> Result<Body> {
         }),
         Wire::Delegate(b) => Body::Delegate(Delegate { node: NodeId::from_slice(&b.node)? }),
         Wire::Node(b) => Body::from(node::from_schema(b)?),
-        Wire::Volume(b) => Body::from(volume_from_schema(b)?),
+        Wire::Volume(b) => Body::from(volume::from_schema(b)?),
         Wire::Roll(b) => roll_from_schema(b)?.into(),
         Wire::Coding(b) => Body::Coding(coding_from_schema(b)?),
         Wire::Layout(b) => {
@@ -151,61 +151,6 @@ fn retired_to_schema(what: Leaver, retired: bool) -> schema::Retired {
         Leaver::Volume(volume) => (Vec::new(), volume.0.to_vec()),
     };
     schema::Retired { node, volume, retired }
-}
-
-fn volume_to_schema(b: &VolumeInfo) -> schema::Volume {
-    schema::Volume {
-        volume: b.volume.0.to_vec(),
-        media: media_to_schema(b.media) as i32,
-        capacity: b.capacity,
-        free: b.free,
-        carried_to: b.carried_to.as_ref().map(|site| site.name().to_owned()).unwrap_or_default(),
-        site: b.site.as_ref().map(|site| site.name().to_owned()).unwrap_or_default(),
-        device: b.device.clone(),
-        host: b.host.clone(),
-        trust_declared: b.trust_declared,
-        since: b.since,
-        absent: b.absent,
-        refuses: b.refuses,
-        inbox: b.inbox,
-        waits: b.waits,
-        has_strays: b.has_strays,
-        strays_mark: b.strays_mark,
-        has_distant_server: b.has_distant_server,
-        bucket: b.bucket.as_ref().map(bucket::to_schema),
-        fault: fault::to_schema(b.fault) as i32,
-        last_seen: b.last_seen,
-        same_drive_as: b.same_drive_as.iter().map(|id| id.0.to_vec()).collect(),
-    }
-}
-
-fn volume_from_schema(b: schema::Volume) -> Result<VolumeInfo> {
-    within(b.device.len(), limit::DEVICE_BYTES, "device")?;
-    within(b.host.len(), limit::DEVICE_BYTES, "host")?;
-    let same_drive_as = b.same_drive_as.iter().filter_map(|id| VolumeId::from_slice(id).ok());
-    Ok(VolumeInfo {
-        volume: VolumeId::from_slice(&b.volume)?,
-        media: media_from_schema(b.media)?,
-        capacity: b.capacity,
-        free: b.free,
-        site: site_or_none(&b.site)?,
-        carried_to: Site::new(&b.carried_to),
-        device: b.device,
-        host: b.host,
-        trust_declared: b.trust_declared,
-        since: b.since,
-        absent: b.absent,
-        refuses: b.refuses,
-        inbox: b.inbox,
-        waits: b.waits,
-        has_strays: b.has_strays,
-        strays_mark: b.strays_mark,
-        has_distant_server: b.has_distant_server,
-        bucket: b.bucket.map(bucket::from_schema).transpose()?,
-        fault: fault::from_schema(b.fault),
-        last_seen: b.last_seen,
-        same_drive_as: same_drive_as.take(limit::VOLUMES_ON_DRIVE).collect(),
-    })
 }
 
 fn roll_to_schema(b: &Roll) -> schema::Roll {
@@ -323,7 +268,7 @@ fn drill_from_schema(b: schema::Drill) -> Result<Drill> {
     })
 }
 
-fn site_or_none(name: &str) -> Result<Option<Site>> {
+pub(super) fn site_or_none(name: &str) -> Result<Option<Site>> {
     match name {
         "" => Ok(None),
         name => Site::new(name).map(Some).ok_or(RecordError::Bounds("site")),
@@ -361,7 +306,7 @@ fn role_from_schema(role: i32) -> Result<Role> {
     }
 }
 
-fn media_to_schema(media: Media) -> schema::Media {
+pub(super) fn media_to_schema(media: Media) -> schema::Media {
     match media {
         Media::Ssd => schema::Media::Ssd,
         Media::Hdd => schema::Media::Hdd,
@@ -373,7 +318,7 @@ fn media_to_schema(media: Media) -> schema::Media {
     }
 }
 
-fn media_from_schema(media: i32) -> Result<Media> {
+pub(super) fn media_from_schema(media: i32) -> Result<Media> {
     match schema::Media::try_from(media) {
         Ok(schema::Media::Ssd) => Ok(Media::Ssd),
         Ok(schema::Media::Hdd) => Ok(Media::Hdd),
