@@ -242,15 +242,6 @@ impl Cluster {
         fs::remove_dir_all(self.home(node)).expect("deleted");
     }
 
-    /// An address of a node, as `nodes` on that node lists it.
-    #[track_caller]
-    pub fn address(&self, node: &str) -> String {
-        let nodes = self.ask(node, &words!["nodes"]).done();
-        let nodes = nodes["nodes"].as_array().expect("nodes").clone();
-        let own = nodes.iter().find(|n| n["name"] == node).expect("its own entry");
-        own["addresses"][0].as_str().expect("an address").to_owned()
-    }
-
     /// Takes photos in at a node, which must store all of them.
     #[track_caller]
     pub fn ingest(&self, node: &str, card: &Path, shoot: &str) -> Value {
@@ -295,13 +286,6 @@ impl Cluster {
             all("nodes").iter().filter(is_known).count() >= count
         };
         self.until(node, &format!("{count} nodes are online"), online);
-    }
-
-    /// Tells `other` the port that `node` has since it was started again.
-    #[track_caller]
-    pub fn introduce(&self, node: &str, other: &str) {
-        let port = self.address(node).split('/').nth(4).expect("a port").to_owned();
-        self.ask(other, &words!["nodes", "address", node, format!("127.0.0.1:{port}")]).done();
     }
 
     /// Waits until a node misses another. A connection over QUIC outlives a crash by some seconds.

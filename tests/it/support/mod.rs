@@ -1,5 +1,6 @@
 //! What the tests share: processes of the real program, clusters of them, photographs, and a look at the disks.
 
+mod addresses;
 pub mod camera;
 pub mod clock;
 pub mod cluster;
