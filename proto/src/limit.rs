@@ -92,6 +92,8 @@ pub const NEIGHBOURS: usize = 64;
 pub const ERASABLE_VOLUMES: usize = 64;
 /// Volumes of other nodes that a node record names as seen.
 pub const SIGHTINGS: usize = 64;
+/// Entries in each list of [`SharedFolders`](crate::record::SharedFolders).
+pub const SHARED_FOLDERS: usize = 64;
 /// Other volumes that a volume record names as being on its drive.
 pub const VOLUMES_ON_DRIVE: usize = 16;
 /// Ids of the shoot that a studio has put first.

@@ -24,7 +24,7 @@ pub use body::*;
 pub use bucket::{BucketInfo, BucketUsage};
 pub use fault::VolumeFault;
 pub use key::Key;
-pub use node::{BacklogCounts, Neighbour, NodeInfo, Process, Told, Visit, Way};
+pub use node::{BacklogCounts, FolderScan, Neighbour, NodeInfo, Process, SharedFolders, Told, Visit, Way};
 pub use tombstone::Tombstone;
 pub use trash::{Trash, TrashHistory};
 

@@ -1,12 +1,10 @@
 //! No computer is green while a studio has files that are not backed up.
 
-use std::path::Path;
-use std::sync::mpsc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use crate::notify::{until_told, webhook};
 use crate::reused::recorded;
-use crate::support::folders::{text, until_files};
+use crate::support::folders::{keep_writing, text, until_files};
 use crate::support::http::Http;
 use crate::support::photos::{handful, write};
 use crate::support::web::WebServer;
@@ -154,10 +152,7 @@ fn a_studio_that_quits_scans_its_share_once_more() {
     let served = cluster.place("served");
     let point = cluster.place("share");
     write(&served, "Adams/1.jpg", b"a photo");
-    let _share = match crate::support::drive::Share::mount_without_change_times(&served, point.clone()) {
-        Ok(share) => share,
-        Err(why) => return crate::skip::skip(&["fuse"], why),
-    };
+    let Some(_share) = crate::support::drive::Share::serving(&served, point.clone()) else { return };
     cluster.join_studio("desk", &["ssd"]);
     cluster.start("desk");
     cluster.ask("desk", &words!["watch", "add", point, "--shoot-per-folder"]).done();
@@ -170,16 +165,4 @@ fn a_studio_that_quits_scans_its_share_once_more() {
     let _recording = keep_writing(&served);
     cluster.stop("desk");
     cluster.until("studio", "it was told", |status| warns(status, "desk had 1 file not backed up"));
-}
-
-/// Changes one file until the result is dropped.
-fn keep_writing(folder: &Path) -> mpsc::Sender<()> {
-    let folder = folder.to_owned();
-    let (recording, ended) = mpsc::channel();
-    std::thread::spawn(move || {
-        while ended.recv_timeout(Duration::from_millis(100)) == Err(mpsc::RecvTimeoutError::Timeout) {
-            write(&folder, "stream.MOV", format!("{:?}", SystemTime::now()).as_bytes());
-        }
-    });
-    recording
 }

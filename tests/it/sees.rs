@@ -40,7 +40,7 @@ const ROWS: [(&str, &str); 13] = [
     (
         "drives",
         "Volume.media Volume.capacity Volume.free Volume.site Volume.carried_to Volume.device Volume.host Volume.trust_declared \
-         Volume.since Volume.absent Volume.refuses Volume.inbox Volume.waits Volume.has_strays Volume.strays_mark Volume.fault Volume.last_seen Volume.same_drive_as Volume.has_distant_server Sighting.volume Sighting.at Erasable.volumes Retired.volume Retired.retired",
+         Volume.since Volume.absent Volume.refuses Volume.inbox Volume.waits Volume.has_strays Volume.strays_mark Volume.fault Volume.last_seen Volume.same_drive_as Volume.has_distant_server Sighting.volume Sighting.at Node.mounted_shares FolderScan.folder FolderScan.request Erasable.volumes Retired.volume Retired.retired",
     ),
     (
         "buckets",

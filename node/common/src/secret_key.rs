@@ -27,10 +27,7 @@ impl SecretKey {
 
     /// Nonce, ciphertext, tag.
     pub fn seal(&self, purpose: &[u8], plain: &[u8]) -> Vec<u8> {
-        let hash = blake3::Hasher::new_keyed(&self.nonces)
-            .update(blake3::hash(purpose).as_bytes())
-            .update(plain)
-            .finalize();
+        let hash = self.keyed_hash(purpose, plain);
         let (nonce, mut bytes): ([u8; NONCE_LEN], _) =
             (std::array::from_fn(|at| hash.as_bytes()[at]), plain.to_vec());
         self.key
@@ -49,6 +46,19 @@ impl SecretKey {
             .len();
         bytes.truncate(len);
         Some(bytes)
+    }
+
+    /// A short name for `plain` that only holders of this key can compute.
+    pub fn fingerprint(&self, purpose: &[u8], plain: &[u8]) -> u64 {
+        let hash = self.keyed_hash(purpose, plain);
+        u64::from_le_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+    }
+
+    fn keyed_hash(&self, purpose: &[u8], plain: &[u8]) -> blake3::Hash {
+        blake3::Hasher::new_keyed(&self.nonces)
+            .update(blake3::hash(purpose).as_bytes())
+            .update(plain)
+            .finalize()
     }
 }
 

@@ -85,6 +85,8 @@ delays! {
     folder_pause: Duration = secs(1), millis(250);
     /// A small folder is scanned although the system has reported no change.
     folder_rescan: Duration = secs(10), secs(2);
+    /// A mounted share shows another computer's save after this time at the latest. NFS caches a listing for up to 60 seconds.
+    share_cache: Duration = secs(75), secs(3);
     /// Mounts are searched for new memory cards.
     card_check: Duration = secs(2), millis(500);
     /// Uploads are taken in once nobody has sent anything for so long.

@@ -16,7 +16,7 @@ use safelight_net::NetHandle;
 use safelight_net::meter::Meter;
 use safelight_net::pace::Pace;
 use safelight_proto::id::{Hash, LibraryId, NodeId, VolumeId};
-use safelight_proto::record::{BacklogCounts, Way};
+use safelight_proto::record::{BacklogCounts, SharedFolders, Way};
 use safelight_proto::vocabulary::Site;
 use safelight_store::Store;
 use safelight_store::catalogs::Catalogs;
@@ -85,6 +85,10 @@ pub struct Engine {
     pub(crate) studio_report: Mutex<Option<StudioReport>>,
     /// See [`NodeInfo::sightings`](safelight_proto::record::NodeInfo::sightings). `None` while the recorded ones hold.
     pub(crate) sightings: Mutex<Option<BTreeMap<VolumeId, u64>>>,
+    /// `None` while the recorded ones hold.
+    pub(crate) shared_folders: Mutex<Option<SharedFolders>>,
+    /// Held while the node record is put together and published. Otherwise a slow caller could publish older parts after newer ones.
+    pub(crate) publishing: tokio::sync::Mutex<()>,
     /// For each open volume whose drive was searched, the folders of the other volumes on it.
     pub(crate) found_beside: Mutex<BTreeMap<VolumeId, BTreeMap<VolumeId, PathBuf>>>,
     pub(crate) alert_channels: AlertChannels,

@@ -126,6 +126,8 @@ impl Running {
             confirmed: Default::default(),
             studio_report: None.into(),
             sightings: None.into(),
+            shared_folders: None.into(),
+            publishing: ().into(),
             found_beside: Default::default(),
             has_backlog: None.into(),
             erasable: loaded.reports_erasable.then(Default::default).into(),

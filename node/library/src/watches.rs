@@ -154,6 +154,13 @@ pub struct WatchState {
     pub notes: Vec<Notice>,
 }
 
+impl WatchState {
+    /// False once the folder was found to be away, or a scan has failed.
+    pub fn is_scanned(&self) -> bool {
+        self.problem.is_none() && self.unplugged_since_ms.is_none()
+    }
+}
+
 /// What is known of all that is watched while the node runs.
 #[derive(Default)]
 pub struct Watches {
@@ -289,9 +296,7 @@ impl Watches {
 
     /// The [new files](WatchState::new_files) of the folders that are being scanned. Those of other folders are in the backlog.
     pub fn new_files(&self) -> u64 {
-        let is_scanned =
-            |course: &&WatchState| course.problem.is_none() && course.unplugged_since_ms.is_none();
-        self.courses.lock().values().filter(is_scanned).map(|course| course.new_files).sum()
+        self.courses.lock().values().filter(|course| course.is_scanned()).map(|course| course.new_files).sum()
     }
 
     pub fn course(&self, subject: &WatchTarget) -> WatchState {

@@ -42,6 +42,26 @@ pub struct NodeInfo {
     pub erasable: Option<BTreeSet<VolumeId>>,
     /// Other nodes' volumes that it has found among its own mounts, and when: milliseconds since 1970.
     pub sightings: BTreeMap<VolumeId, u64>,
+    pub shared_folders: SharedFolders,
+}
+
+/// What a studio tells the others about folders that they may protect, too. A folder is named by a fingerprint.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct SharedFolders {
+    /// Its folders on shares that it has mounted.
+    pub mounted: BTreeSet<u64>,
+    /// For the folders that left it with files that were not stored.
+    pub requested: BTreeSet<FolderScan>,
+    /// The requests of others after which it has stored all of the folder.
+    pub completed: BTreeSet<FolderScan>,
+}
+
+/// A request to scan a folder and store what is new in it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct FolderScan {
+    pub folder: u64,
+    /// Differs for each request.
+    pub request: u64,
 }
 
 /// A meeting with another member on a local network.
@@ -151,7 +171,19 @@ pub(super) fn to_schema(b: &NodeInfo) -> schema::Node {
             .erasable
             .as_ref()
             .map(|all| schema::Erasable { volumes: all.iter().map(|id| id.0.to_vec()).collect() }),
+        mounted_shares: b.shared_folders.mounted.iter().copied().collect(),
+        scans_requested: scans_to_schema(&b.shared_folders.requested),
+        scans_completed: scans_to_schema(&b.shared_folders.completed),
     }
+}
+
+fn scans_to_schema(scans: &BTreeSet<FolderScan>) -> Vec<schema::FolderScan> {
+    scans.iter().map(|scan| schema::FolderScan { folder: scan.folder, request: scan.request }).collect()
+}
+
+fn scans_from_schema(scans: &[schema::FolderScan]) -> BTreeSet<FolderScan> {
+    let first = scans.iter().take(limit::SHARED_FOLDERS);
+    first.map(|scan| FolderScan { folder: scan.folder, request: scan.request }).collect()
 }
 
 fn neighbour_to_schema((node, met): (&NodeId, &Neighbour)) -> schema::Neighbour {
@@ -235,5 +267,10 @@ pub(super) fn from_schema(b: schema::Node) -> Result<NodeInfo> {
             let valid = all.volumes.iter().filter_map(|id| VolumeId::from_slice(id).ok());
             valid.take(limit::ERASABLE_VOLUMES).collect()
         }),
+        shared_folders: SharedFolders {
+            mounted: b.mounted_shares.into_iter().take(limit::SHARED_FOLDERS).collect(),
+            requested: scans_from_schema(&b.scans_requested),
+            completed: scans_from_schema(&b.scans_completed),
+        },
     })
 }

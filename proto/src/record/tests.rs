@@ -159,6 +159,17 @@ fn bodies() -> Vec<Body> {
 }
 
 #[test]
+fn shared_folders_round_trip() {
+    let shared_folders = SharedFolders {
+        mounted: [1, 2].into(),
+        requested: [FolderScan { folder: 3, request: 4 }].into(),
+        completed: [FolderScan { folder: 5, request: 6 }].into(),
+    };
+    let info = NodeInfo { name: "laptop".into(), shared_folders, ..NodeInfo::default() };
+    assert_eq!(node::from_schema(node::to_schema(&info)).unwrap(), info);
+}
+
+#[test]
 fn meetings_and_their_explanations_round_trip() {
     let met = |(n, visit)| (NodeId([n; 32]), Neighbour { last_met: 7, after_move: Hlc(8), visit });
     let neighbours = [(1, Visit::First), (2, Visit::Ended), (3, Visit::Regular)].map(met).into();

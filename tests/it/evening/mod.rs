@@ -10,6 +10,8 @@ mod originals;
 mod pages;
 #[cfg(target_os = "linux")]
 mod shared_drives;
+#[cfg(target_os = "linux")]
+mod shared_folders;
 
 use std::path::Path;
 

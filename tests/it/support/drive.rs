@@ -109,7 +109,8 @@ impl Share {
     }
 
     /// Like [`Self::mount`], but the mount table names a server, and files have no time of change, as on SFTP and Samba.
-    pub fn mount_without_change_times(folder: &Path, at: PathBuf) -> Result<Self, String> {
+    /// Reports a skip where this machine cannot mount it.
+    pub fn serving(folder: &Path, at: PathBuf) -> Option<Self> {
         let mut rclone = Command::new("rclone");
         rclone.args([
             "mount",
@@ -118,11 +119,11 @@ impl Share {
             "--dir-cache-time=0",
             "--attr-timeout=0",
         ]);
-        Self::serve(rclone, folder, at)
+        Self::serve(rclone, folder, at).inspect_err(|why| crate::skip::skip(&["fuse"], why)).ok()
     }
 
     fn serve(mut command: Command, folder: &Path, at: PathBuf) -> Result<Self, String> {
-        fs::create_dir(&at).map_err(|error| error.to_string())?;
+        fs::create_dir_all(&at).map_err(|error| error.to_string())?;
         let program = command.get_program().display().to_string();
         command.args([folder, &at]).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         let server = command.spawn().map_err(|error| format!("{program}: {error}"))?;

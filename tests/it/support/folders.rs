@@ -2,6 +2,8 @@
 
 use std::path::Path;
 use std::process::Command;
+use std::sync::mpsc;
+use std::time::{Duration, SystemTime};
 
 use safelight_platform::fs::file::open_to_change_metadata;
 use safelight_platform::fs::rights::set_mode;
@@ -9,6 +11,7 @@ use safelight_platform::process::is_root;
 use serde_json::Value;
 
 use super::cluster::shoot_of;
+use super::photos::write;
 use super::process::{Job, command};
 use super::{Cluster, column, eventually, fs};
 use crate::words;
@@ -91,4 +94,16 @@ pub fn tally(document: &Value) -> [u64; 4] {
 pub fn text(cluster: &Cluster, args: &[std::ffi::OsString]) -> String {
     let output = command(Some(&cluster.home("studio")), args).output().expect("it runs");
     String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
+/// Changes one file until the result is dropped.
+pub fn keep_writing(folder: &Path) -> mpsc::Sender<()> {
+    let folder = folder.to_owned();
+    let (recording, ended) = mpsc::channel();
+    std::thread::spawn(move || {
+        while ended.recv_timeout(Duration::from_millis(100)) == Err(mpsc::RecvTimeoutError::Timeout) {
+            write(&folder, "stream.MOV", format!("{:?}", SystemTime::now()).as_bytes());
+        }
+    });
+    recording
 }

@@ -195,10 +195,7 @@ fn a_working_folder_on_a_share_that_hangs_does_not_hold_up_the_drive_beside_it()
         ["media/T7", "media/T7 1", "media/nas", "served", "image"].map(|name| cluster.place(name));
     let Some(drive) = Plugged::at(&point, &image, "ext4") else { return };
     fs::create_dir(&served).expect("made");
-    let share = match crate::support::drive::Share::mount_without_change_times(&served, share_point.clone()) {
-        Ok(share) => share,
-        Err(why) => return crate::skip::skip(&["fuse"], why),
-    };
+    let Some(share) = crate::support::drive::Share::serving(&served, share_point.clone()) else { return };
     cluster.ask("studio", &words!["config", "working.folder", share_point.join("Jobs")]).done();
     write(&point, "Adams/1.jpg", b"a photo");
     cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
@@ -242,10 +239,7 @@ fn an_edit_that_a_share_hides_is_found_by_the_regular_check_under_any_rule() {
     let served = cluster.place("served");
     let point = cluster.place("share");
     fs::create_dir(&served).expect("made");
-    let _share = match crate::support::drive::Share::mount_without_change_times(&served, point.clone()) {
-        Ok(share) => share,
-        Err(why) => return crate::skip::skip(&["fuse"], why),
-    };
+    let Some(_share) = crate::support::drive::Share::serving(&served, point.clone()) else { return };
     assert_hidden_edit_is_found(&mut cluster, &point, &served);
 }
 

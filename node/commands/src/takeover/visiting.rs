@@ -1,5 +1,7 @@
-//! A photo drive of another studio that is plugged in here, or its share while it is off. The owner may edit there, but only the
-//! other studio watches it, or none once that one has left the library.
+//! A photo drive of another studio that is plugged in here, or its share that is mounted here. The owner may edit there, but only
+//! the other studio watches it, or none once that one has left the library.
+//!
+//! A share counts also while that studio is on: it sees a save only at its next scan, and may be turned off before that.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -14,15 +16,15 @@ use safelight_core::node::{Condition, Node};
 use safelight_drive::volumes::timeout::Line;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::Library;
-use safelight_library::backlog::{file_gap, mark_of};
+use safelight_library::backlog::file_gap;
 use safelight_library::checkout::folder::Folder;
 use safelight_library::journal::lineage;
 use safelight_library::store::with_store;
-use safelight_platform::device::{Device, label, mounted};
-use safelight_proto::id::{Hash, NodeId};
-use safelight_proto::vocabulary::{Media, Role};
+use safelight_platform::device::{label, mounted, shares};
+use safelight_proto::id::NodeId;
+use safelight_proto::vocabulary::Role;
 use safelight_store::Store;
-use safelight_store::db::backlog::{Gap, Inlet};
+use safelight_store::db::backlog::Inlet;
 
 use super::folders::{FormerFolder, drive_name, in_own_folder, names};
 use super::others::Other;
@@ -48,7 +50,6 @@ pub(crate) struct VisitingFolders {
 
 #[derive(Clone)]
 struct TheirFolder {
-    id: NodeId,
     studio: String,
     is_in_use: bool,
     /// Both studios run on one machine and share its mount table.
@@ -99,9 +100,9 @@ impl VisitingFolders {
 
     async fn read_setups(&mut self, studios: Studios) -> Result<(), Failure> {
         let engine = &self.library.engine;
-        let mounts = self.mount_table.ask(mounted).await;
+        let mounts =
+            self.mount_table.ask(|| BTreeSet::from_iter(mounted().into_iter().chain(shares()))).await;
         let mounts = mounts.ok_or_else(|| Failure::new("the system does not list its drives in time"))?;
-        let mounts = BTreeSet::from_iter(mounts);
         if mounts.iter().eq(self.mounts.keys())
             && studios == self.studios
             && self.read_at.is_some_and(|at| at.elapsed() < timing().max_pause)
@@ -120,7 +121,6 @@ impl VisitingFolders {
                 folder.on_drive.is_some() || in_own_folder(&folder.path, Path::new("")).is_none()
             });
             theirs.extend(external.map(|folder| TheirFolder {
-                id,
                 studio: studio.clone(),
                 is_in_use,
                 shares_mounts,
@@ -151,19 +151,15 @@ impl VisitingFolders {
             line.ask(move || {
                 let label = label(&mount);
                 let found = theirs.into_iter().filter_map(|one| Some((one.find(&mount, &label)?, one)));
-                Vec::from_iter(found.map(|(path, one)| (is_on_share(&path), path, one)))
+                Vec::from_iter(found)
             })
         });
         // Nobody can edit on a mount that does not answer.
         let all = join_all(searches).await.into_iter().flatten().flatten();
-        let connected = engine.net.connected();
         let mut gaps = self.library.backlog.gaps(&inlet());
-        let before = gaps.len();
-        // A studio that is on sees the changes on its share itself. The owner's choice is kept for the next time that it is off.
-        gaps.retain(|_, gap| gap.is_left_out || !connected.keys().any(|id| gap.mark == Some(mark(id))));
         let mut found = Vec::new();
         let mut watched_elsewhere = BTreeSet::new();
-        for (is_share, path, one) in all {
+        for (path, one) in all {
             let key = path.display().to_string();
             if one.is_in_use {
                 watched_elsewhere.insert(key.clone());
@@ -171,23 +167,17 @@ impl VisitingFolders {
                 continue;
             }
             let is_known = gaps.get(&key).is_some_and(|gap| gap.reason.code() == one.code());
-            let watcher = (is_share && one.is_in_use).then_some(one.id);
-            if !is_known
-                && !watcher.is_some_and(|id| connected.contains_key(&id))
-                && !self.is_protected(&path)
-            {
-                found.push((path, one, watcher));
+            if !is_known && !self.is_protected(&path) {
+                found.push((path, one));
             }
         }
         *self.library.watches.of_other_studios.lock() = watched_elsewhere.iter().map(PathBuf::from).collect();
-        if found.is_empty() && gaps.len() == before {
+        if found.is_empty() {
             return Ok(());
         }
         let gaps = with_store(engine, move |store| {
-            for (path, one, watcher) in found {
-                let gap =
-                    Gap { mark: watcher.as_ref().map(mark), ..file_gap(one.advice(store, &path), None) };
-                gaps.insert(path.display().to_string(), gap);
+            for (path, one) in found {
+                gaps.insert(path.display().to_string(), file_gap(one.advice(store, &path), None));
             }
             Ok(gaps)
         });
@@ -220,7 +210,7 @@ impl TheirFolder {
         let step = self.folder.step_at(store, path);
         let text = if self.is_in_use {
             notice!(
-                "only {} backs up this whole folder, so changes that you make on this computer are not backed up. Protect it here, too: `{}`",
+                "only {} backs up this whole folder, so changes that you make on this computer are not backed up until it finds them. Protect it here, too: `{}`",
                 public(&studio),
                 step
             )
@@ -244,16 +234,6 @@ impl TheirFolder {
             [recorded.map(|on_drive| on_drive.below(mount)), path_on(&self.folder.path, mount, label)];
         paths.into_iter().flatten().find(|path| !is_watched_there(path) && self.folder.is_at(path))
     }
-}
-
-/// Blocks.
-fn is_on_share(path: &Path) -> bool {
-    Device::of(path).is_ok_and(|device| device.media == Some(Media::Nas))
-}
-
-/// Marks the gap of a folder on a share with the studio that watches it.
-fn mark(studio: &NodeId) -> u64 {
-    mark_of(Hash::of(studio.to_string().as_bytes()))
 }
 
 fn inlet() -> Inlet {

@@ -8,7 +8,7 @@ use safelight_common::{Failure, Signal, timing};
 use safelight_core::event::Event;
 use safelight_proto::id::VolumeId;
 use safelight_proto::limit;
-use safelight_proto::record::{Body, Leaver, NodeInfo};
+use safelight_proto::record::{Body, Leaver, NodeInfo, SharedFolders};
 
 use crate::context::Engine;
 pub use crate::context::StudioReport;
@@ -44,6 +44,7 @@ impl Worker for Ticker {
 
 /// Tells everyone this node's name and addresses, when that is news.
 pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
+    let _alone = engine.publishing.lock().await;
     let all = engine.net.addresses().into_iter().map(|address| address.to_string());
     let addresses = all.filter(|text| text.len() <= limit::ADDRESS_BYTES).take(limit::ADDRESSES).collect();
     let (ways, phrase_checked) = ((engine.alert_channels)(), phrase_quiz::checked_here(&engine.store));
@@ -63,6 +64,7 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
         sightings,
         backlog,
         predecessors,
+        shared_folders: shared_folders(engine).await?,
         first: settings::first_shoot(&engine.store),
         paused_until: gate.and_then(|gate| gate.pause()).map_or(0, |pause| pause.until_ms),
         hours: gate.and_then(|gate| gate.hours()).map(|hours| hours.to_utc()).unwrap_or_default(),
@@ -114,5 +116,17 @@ pub async fn studio_report(engine: &Engine) -> Result<StudioReport, Stopped> {
 /// Tells everyone of these, when that is news.
 pub async fn publish_studio_report(engine: &Arc<Engine>, report: StudioReport) -> Result<(), Stopped> {
     *engine.studio_report.lock() = Some(report);
+    publish_node_record(engine).await
+}
+
+/// What this studio last published about the folders that others may protect, too.
+pub async fn shared_folders(engine: &Engine) -> Result<SharedFolders, Stopped> {
+    let recorded =
+        engine.core.ask(|node| Some(node.manifest().node(&node.id())?.shared_folders.clone())).await?;
+    Ok(engine.shared_folders.lock().clone().or(recorded).unwrap_or_default())
+}
+
+pub async fn publish_shared_folders(engine: &Arc<Engine>, folders: SharedFolders) -> Result<(), Stopped> {
+    *engine.shared_folders.lock() = Some(folders);
     publish_node_record(engine).await
 }

@@ -41,6 +41,12 @@ impl Folder {
         }))
     }
 
+    /// Whether it is on a share that is not mounted under any name, or that no longer works.
+    pub fn lacks_its_share(&self) -> Result<bool, Failure> {
+        let place = self.state()?.place.filter(|place| place.is_share && !self.is_here());
+        Ok(place.is_some_and(|place| !place::is_drive_mounted(&place)))
+    }
+
     /// Whether its path leads to the drive below the mount point, since nothing is mounted there.
     pub fn is_beneath_its_drive(&self) -> Result<bool, Failure> {
         Ok(self.state()?.place.is_some_and(|place| place::lacks_mount(&self.path, &place)))

@@ -263,6 +263,7 @@ impl Folder {
             let before = state.place.replace(mounted.place.clone());
             if identity != Identity::Same {
                 state.displaced = before.filter(|_| !is_named);
+                state.same_on_share.clear();
             }
             state.pending_files = state.pending_files.max(has_returned.into());
             state.is_deleted = false;
@@ -337,7 +338,7 @@ impl Folder {
         last_top(self.store(), &self.path)
     }
 
-    fn probes(&self) -> Result<Tree, Failure> {
+    pub(crate) fn probes(&self) -> Result<Tree, Failure> {
         let mut first = Vec::new();
         self.store().each_record(self.id, |path, item| {
             first.extend(

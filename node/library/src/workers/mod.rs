@@ -50,6 +50,7 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
         tasks.start(index::Indexer::new(engine));
         tasks.start(journal::JournalReader::new(engine));
         tasks.start(restored::RestoreCheck(Arc::clone(library)));
+        tasks.start(watch::SharedFolderReport::new(library));
         tasks.start(BacklogCopier::new(library));
         tasks.start(publish::Publisher(Arc::clone(library)));
         tasks.start(schedule::Drills::new(engine));

@@ -121,8 +121,12 @@ pub fn is_persistent(path: &Path) -> bool {
     statfs(existing(path)).is_ok_and(|stat| kind(&stat) != "tmpfs")
 }
 
-pub fn shares() -> Vec<PathBuf> {
-    in_finder().iter().filter(|stat| !has_flag(stat, libc::MNT_LOCAL)).map(point).collect()
+pub fn shares() -> Vec<(PathBuf, String)> {
+    in_finder()
+        .iter()
+        .filter(|stat| !has_flag(stat, libc::MNT_LOCAL))
+        .map(|stat| (point(stat), text(&stat.f_mntfromname)))
+        .collect()
 }
 
 pub fn mounted() -> Vec<PathBuf> {

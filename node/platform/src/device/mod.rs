@@ -197,6 +197,12 @@ pub fn mounted() -> Vec<PathBuf> {
 
 /// The mount points of network shares. No server is asked, so this does not hang.
 pub fn shares() -> Vec<PathBuf> {
+    sys::shares().into_iter().map(|(point, _)| point).collect()
+}
+
+/// The same, each with a mark. On Linux a share can be unmounted while calls still hang on it, and a new mount at its place then has
+/// another mark.
+pub fn marked_shares() -> Vec<(PathBuf, String)> {
     sys::shares()
 }
 

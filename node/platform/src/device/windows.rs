@@ -245,8 +245,8 @@ pub fn is_persistent(path: &Path) -> bool {
     Volume::of(existing(path)).is_ok_and(|volume| volume.kind != DRIVE_RAMDISK)
 }
 
-pub fn shares() -> Vec<PathBuf> {
-    letters(&[DRIVE_REMOTE]).map(PathBuf::from).collect()
+pub fn shares() -> Vec<(PathBuf, String)> {
+    letters(&[DRIVE_REMOTE]).map(|root| (root.into(), String::new())).collect()
 }
 
 pub fn mounted() -> Vec<PathBuf> {

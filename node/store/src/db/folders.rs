@@ -76,6 +76,9 @@ pub struct FolderState {
     /// The drives that are, or were, mounted inside the folder.
     #[serde(default)]
     pub inner_drives: Vec<InnerDrive>,
+    /// For a folder on a share, the digests of the other studios' folders that have the same files.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub same_on_share: BTreeSet<[u8; 32]>,
 }
 
 impl FolderState {
@@ -285,6 +288,7 @@ impl Store {
             pending_mounts: Vec::new(),
             pending_samples: Vec::new(),
             is_deleted: false,
+            same_on_share: BTreeSet::new(),
             is_outdated: false,
             inner_drives: Vec::new(),
         };

@@ -8,6 +8,7 @@ mod catalogs;
 pub(super) mod departed;
 mod gathered;
 mod gathering;
+mod hanging;
 mod inner_drives;
 mod links;
 mod losses;
@@ -19,11 +20,13 @@ mod remarks;
 mod renamed;
 pub mod restored;
 mod round;
+mod shared_folders;
 mod storing;
 mod unplugged;
 mod watcher;
 
 pub use self::losses::LossAlert;
+pub use self::shared_folders::SharedFolderReport;
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -107,3 +107,13 @@ pub fn reminder(path: &str, seen_ms: u64) -> Option<Notice> {
         )
     })
 }
+
+/// For a folder whose share is mounted only on a `studio` that does not answer.
+pub fn unwatched_share(path: &str, studio: &str) -> Notice {
+    notice!(
+        "share-unwatched",
+        "{} is backed up as last seen. Its share is not connected here, and {}, which also protects it, is off or out of reach",
+        plain(path),
+        public(&plain(studio))
+    )
+}

@@ -6,15 +6,16 @@ use safelight_common::{Failure, Notice, wall_millis};
 use safelight_folders::scan::Scan;
 use safelight_folders::tree::{Edits, Path, ancestors, files, on_disk};
 use safelight_store::db::backlog::{Gap, Inlet};
+use safelight_store::db::folders::{FolderState, Place};
 
 use super::account::{DELETED, QUEUED, STUCK};
 use super::gathering::ONLY_HERE;
 use super::other_drives;
-use super::remarks::reminder;
+use super::remarks::{reminder, unwatched_share};
 use super::restored::WAS_RESTORED;
+use super::shared_folders::{Coverage, DRIVE_LEFT_EARLY, SHARE_LEFT_EARLY, request_of};
 use super::watcher::Watcher;
 use crate::backlog::{Gaps, UNSCANNED, file_gap};
-use crate::checkout::absence::Away;
 use crate::checkout::drive::{Drive, as_path};
 use crate::checkout::folder::Folder;
 use crate::context::Library;
@@ -25,7 +26,6 @@ pub const UNPLUGGED: &str = "folder-unplugged";
 /// The code of the gap of a drive that is away and has no id.
 pub const UNIDENTIFIED: &str = "folder-unidentified";
 const HAS_NO_ID: &str = "its drive is not here, and Safelight cannot recognise that drive under another name. Plug it in, or watch the folder where it is now";
-const LEFT_EARLY: &str = "its drive was unplugged before the latest changes were backed up. Plug it in again";
 const LEFT_ON_NAMESAKE: &str = "its drive was unplugged before the latest changes were backed up, and another drive has taken its name. Plug the first in again";
 const UNWATCHED: &str = "this folder is no longer watched, and some work in it was never backed up. Watch it again to back that up";
 const WAS_EXCLUDED: &str = "its drive may have files that you no longer leave out. Plug it in";
@@ -78,7 +78,7 @@ impl Watcher {
             });
             let files = self.pending_below(point).max(counted.count()).max(was_pending.into()) as u64;
             if files > 0 || state.is_outdated {
-                let why = if files > 0 { LEFT_EARLY } else { WAS_RESTORED };
+                let why = if files > 0 { DRIVE_LEFT_EARLY } else { WAS_RESTORED };
                 ask_for_drive(&mut gaps, &top.display().to_string(), why, files.max(1), self.shoot());
                 backlog.report(vec![(self.folder.inlet(), gaps)]).await;
             }
@@ -124,7 +124,7 @@ impl Watcher {
             ask_for_drive(&mut left, &path, LEFT_ON_NAMESAKE, files, self.shoot());
             news.push((inlet, left));
         } else {
-            ask_for_drive(&mut gaps, &path, LEFT_EARLY, files, self.shoot());
+            ask_for_drive(&mut gaps, &path, DRIVE_LEFT_EARLY, files, self.shoot());
         }
         news.push((self.folder.inlet(), gaps));
         backlog.report(news).await;
@@ -132,18 +132,45 @@ impl Watcher {
 
     /// The folder cannot be scanned. On a drive that is unplugged, it is as safe as it was last seen.
     pub async fn report_trouble(&self, why: Notice) {
-        let found = self.folder.with(|folder| Ok((folder.away()?, folder.state()?))).await;
-        let Ok((Some(Away { seen_ms, is_identified }), state)) = found else {
+        match self.folder.with(Folder::away).await {
+            Ok(Some(away)) => {
+                other_drives::report_displaced(&self.folder).await;
+                let coverage = Coverage::of(&self.folder).await.unwrap_or_default();
+                self.report_away(away.is_identified, &coverage, why).await;
+            }
+            Ok(None) if self.folder.with(Folder::lacks_its_share).await.unwrap_or(false) => {
+                self.report_unreachable(why).await
+            }
+            _ => self.report_stuck(why).await,
+        }
+    }
+
+    /// The folder's share is not mounted, or its drive hangs. Others can still write to a share, so that counts like an unplugged drive only
+    /// if another studio has it mounted. Never touches the drive.
+    pub async fn report_unreachable(&self, why: Notice) {
+        match Coverage::of(&self.folder).await {
+            Ok(coverage) if coverage.mounted_on.is_some() => self.report_away(true, &coverage, why).await,
+            _ => self.report_stuck(why).await,
+        }
+    }
+
+    async fn report_away(&self, is_identified: bool, coverage: &Coverage, why: Notice) {
+        let Ok(state @ FolderState { place: Some(Place { seen_ms, is_share, .. }), .. }) =
+            self.folder.with(Folder::state).await
+        else {
             return self.report_stuck(why).await;
         };
-        other_drives::report_displaced(&self.folder).await;
-        let (library, inlet, path) =
-            (&self.folder.library, self.folder.inlet(), self.folder.path.display().to_string());
-        let (last, mut gaps) = (library.watches.course(&self.subject), library.backlog.gaps(&inlet));
+        let library = &self.folder.library;
+        let inlet = self.folder.inlet();
+        let path = self.folder.path.display().to_string();
+        let last = library.watches.course(&self.subject);
+        let mut gaps = library.backlog.gaps(&inlet);
         gaps.retain(|_, gap| ![STUCK, UNSCANNED, UNIDENTIFIED].contains(&gap.reason.code()));
-        let queued = gaps.extract_if(.., |_, gap| gap.reason.code() == QUEUED);
-        let files =
-            state.pending_files.max(last.tally.waiting + queued.map(|(_, gap)| gap.files).sum::<u64>());
+        let late = gaps.extract_if(.., |_, gap| {
+            gap.reason.code() == QUEUED
+                || gap.is_under_way && ![ONLY_HERE, UNPLUGGED].contains(&gap.reason.code())
+        });
+        let files = state.pending_files.max(last.tally.waiting + late.map(|(_, gap)| gap.files).sum::<u64>());
         gaps.values_mut().for_each(|gap| gap.is_under_way = false);
         let deleted = self.deleted_files().await;
         if deleted.is_ok() {
@@ -151,14 +178,27 @@ impl Watcher {
             gaps.retain(|_, gap| gap.reason != reason);
         }
         self.hints.take();
-        let was_widened = self.folder.shared.was_widened.swap(false, Ordering::Relaxed);
+        let has_new_work = self.hints.take_writes() || files > 0;
+        let earlier = gaps.extract_if(.., |at, gap| *at == path && request_of(gap).is_some()).next();
         // A scan of another drive with its name would clear the gaps of single files.
         let has_gaps = gaps.values().any(|gap| !gap.is_left_out && gap.reason.code() != ONLY_HERE);
-        let why = (self.hints.take_writes() || files > 0 || has_gaps).then_some(LEFT_EARLY);
+        let earlier_files =
+            earlier.iter().filter(|(_, gap)| !gap.is_left_out).map(|(_, gap)| gap.files).sum();
+        // New work needs a new request: the earlier one may have been completed before it was saved.
+        gaps.extend(earlier.filter(|(_, gap)| {
+            let is_completed = request_of(gap).is_some_and(|request| coverage.completed.contains(&request));
+            !has_new_work && (has_gaps || !is_completed)
+        }));
+        let was_widened = self.folder.shared.was_widened.swap(false, Ordering::Relaxed);
+        let left_early = if is_share { SHARE_LEFT_EARLY } else { DRIVE_LEFT_EARLY };
+        let why = (has_new_work || has_gaps).then_some(left_early);
         if let Some(why) =
             why.or(state.is_outdated.then_some(WAS_RESTORED)).or(was_widened.then_some(WAS_EXCLUDED))
         {
-            ask_for_drive(&mut gaps, &path, why, files.max(1), self.shoot());
+            ask_for_drive(&mut gaps, &path, why, files.max(earlier_files).max(1), self.shoot());
+        }
+        if let Some(gap) = gaps.get_mut(&path).filter(|gap| request_of(gap).is_some()) {
+            gap.is_under_way = coverage.is_live && !has_gaps;
         }
         if !is_identified {
             let reason = Notice::from(HAS_NO_ID).coded(UNIDENTIFIED);
@@ -172,10 +212,14 @@ impl Watcher {
         if state.is_outdated {
             self.clear_outdated().await;
         }
+        let idle_studio = coverage.mounted_on.as_ref().filter(|_| !coverage.is_live);
+        let unwatched = idle_studio.map(|studio| unwatched_share(&path, studio));
         let course = WatchState {
             unplugged_since_ms: Some(seen_ms),
             missing: last.missing,
-            notes: Vec::from_iter(reminder(&path, seen_ms)),
+            notes: Vec::from_iter(
+                unwatched.or_else(|| reminder(&path, seen_ms).filter(|_| !coverage.is_live)),
+            ),
             ..WatchState::default()
         };
         library.watches.note(self.subject.clone(), course);

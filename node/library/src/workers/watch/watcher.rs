@@ -159,7 +159,7 @@ pub async fn keep(folder: Folder, subject: WatchTarget, watched: Option<WatchedF
         let cost = match watcher.round().await {
             Ok(cost) => cost,
             Err(failure) => {
-                watcher.report_if_stuck(watcher.report_trouble(failure.message)).await;
+                watcher.report_if_stuck(watcher.pace.patience, watcher.report_trouble(failure.message)).await;
                 (watcher.within, watcher.waits, watcher.pace.rescan) =
                     (None, false, Instant::now() + timing().folder_rescan);
                 Duration::ZERO
@@ -218,7 +218,8 @@ impl Watcher {
             self.within = None;
         }
         let begun = Instant::now();
-        let (drive, mut scan, hears_all) = self.report_if_stuck(self.mount_and_scan()).await?;
+        let (drive, mut scan, hears_all) =
+            self.report_if_stuck(self.pace.patience, self.mount_and_scan()).await?;
         let cost = self.pace.usual_cost(begun.elapsed(), hears_all.is_some());
         self.hints.take_writes();
         if let Some(hears_all) = hears_all {
@@ -292,16 +293,6 @@ impl Watcher {
             failed: BTreeMap::new(),
             course: WatchState::default(),
         }
-    }
-
-    /// Waits for `work` on the drive, and counts the folder as not backed up if that takes too long.
-    async fn report_if_stuck<T>(&self, work: impl Future<Output = T>) -> T {
-        let mut work = std::pin::pin!(work);
-        if let Ok(done) = tokio::time::timeout(self.pace.patience, &mut work).await {
-            return done;
-        }
-        self.report_stuck("its drive is busy, or does not answer".into()).await;
-        work.await
     }
 
     /// If the scan covered everything, this also returns whether the system reports every change from now on.

@@ -154,8 +154,8 @@ pub fn mounted() -> Vec<PathBuf> {
     mounts().of_people().into_iter().map(Path::to_owned).collect()
 }
 
-pub fn shares() -> Vec<PathBuf> {
-    mounts().of_kinds(&below::NETWORK).map(|mount| mount.point.clone()).collect()
+pub fn shares() -> Vec<(PathBuf, String)> {
+    mounts().of_kinds(&below::NETWORK).map(|mount| (mount.point.clone(), mount.number.clone())).collect()
 }
 
 pub fn removable() -> Vec<(PathBuf, String)> {

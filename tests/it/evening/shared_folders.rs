@@ -1,0 +1,221 @@
+//! A folder that two studios protect, on a share or on a drive that goes between them.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+
+use super::protect;
+use crate::support::drive::{Share, system};
+use crate::support::folders::{keep_writing, not_backed_up};
+use crate::support::photos::{one, write};
+use crate::support::{Cluster, fs, warns};
+use crate::trees::Plugged;
+use crate::words;
+
+/// The studio protects a folder on a share, and the laptop has that share mounted.
+struct Office {
+    cluster: Cluster,
+    /// The folder as the server has it.
+    served: PathBuf,
+    on_laptop: PathBuf,
+    studio_mount: Option<Share>,
+    laptop_mount: Option<Share>,
+}
+
+impl Office {
+    fn new() -> Option<Self> {
+        let mut cluster = Cluster::easily_safe();
+        let server = cluster.place("server");
+        let served = server.join("Jobs");
+        (1..=3).for_each(|at| drop(one(&served, &format!("Adams/{at}.CR3"), at, 300_000)));
+        let studio_mount = Share::serving(&server, cluster.place("desk/NAS"))?;
+        protect_on(&cluster, "studio", &cluster.place("desk/NAS/Jobs"));
+        add_laptop(&mut cluster);
+        let laptop_mount = Share::serving(&server, cluster.place("road/Photos"))?;
+        let on_laptop = cluster.place("road/Photos/Jobs");
+        Some(Self {
+            cluster,
+            served,
+            on_laptop,
+            studio_mount: Some(studio_mount),
+            laptop_mount: Some(laptop_mount),
+        })
+    }
+
+    fn protected_by_both() -> Option<Self> {
+        let office = Self::new()?;
+        protect_on(&office.cluster, "laptop", &office.on_laptop);
+        Some(office)
+    }
+}
+
+fn protect_on(cluster: &Cluster, node: &str, folder: &Path) {
+    cluster.ask(node, &words!["watch", "add", folder, "--shoot-per-folder"]).done();
+    until_safe(cluster, node);
+}
+
+fn add_laptop(cluster: &mut Cluster) {
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    cluster.until("laptop", "it has the history", |status| {
+        cluster.ask("laptop", &words!["history"]).done()["folders"][0].is_object()
+            && status["verdict"] == "safe"
+    });
+}
+
+#[track_caller]
+fn until_safe(cluster: &Cluster, node: &str) {
+    cluster.until(node, "all is safe", |status| status["verdict"] == "safe");
+}
+
+#[track_caller]
+fn until_told(cluster: &Cluster, node: &str, text: &str) -> Value {
+    let status = cluster.until(node, text, |status| status["not_backed_up"].to_string().contains(text));
+    assert_ne!(status["verdict"], "safe");
+    status
+}
+
+#[track_caller]
+fn until_unplugged(cluster: &Cluster) {
+    cluster.until("laptop", "its folder counts as unplugged", |_| {
+        folder_on_laptop(cluster)["last_seen"].is_string()
+    });
+}
+
+fn folder_on_laptop(cluster: &Cluster) -> Value {
+    cluster.ask("laptop", &words!["watch", "list"]).json()["folders"][0].clone()
+}
+
+#[test]
+fn a_share_that_only_another_studio_protects_is_named_while_that_studio_is_on() {
+    let Some(office) = Office::new() else { return };
+    until_told(&office.cluster, "laptop", "only studio backs up");
+    protect_on(&office.cluster, "laptop", &office.on_laptop);
+}
+
+#[test]
+fn a_share_that_another_studio_has_mounted_raises_no_alarm_on_a_trip() {
+    let Some(mut office) = Office::protected_by_both() else { return };
+    office.laptop_mount = None;
+    until_unplugged(&office.cluster);
+    until_safe(&office.cluster, "laptop");
+    until_safe(&office.cluster, "studio");
+
+    office.cluster.stop("laptop");
+    office.cluster.stop("studio");
+    office.cluster.start("laptop");
+    let status = office.cluster.until("laptop", "it names the studio", |status| {
+        warns(status, "studio, which also protects it, is off")
+    });
+    assert!(not_backed_up(&status).is_empty(), "{status:#}");
+}
+
+#[test]
+fn a_share_that_hangs_counts_as_unplugged_until_it_is_mounted_again() {
+    let Some(office) = Office::protected_by_both() else { return };
+    office.laptop_mount.iter().for_each(Share::hang);
+    until_unplugged(&office.cluster);
+    until_safe(&office.cluster, "laptop");
+
+    // The scan is still stuck on the old mount, so it cannot see what she saves through the new one.
+    let point = office.cluster.place("road/Photos");
+    system("umount", &["--lazy", "--no-canonicalize", &point.to_string_lossy()]).expect("mounted");
+    let _again = Share::serving(&office.cluster.place("server"), point);
+    until_told(&office.cluster, "laptop", "does not answer");
+}
+
+#[test]
+fn a_folder_that_is_gone_from_a_mounted_share_does_not_count_as_unplugged() {
+    let Some(mut office) = Office::protected_by_both() else { return };
+    office.laptop_mount = None;
+    until_unplugged(&office.cluster);
+    office.cluster.stop("studio");
+    office.studio_mount = None;
+    fs::remove_dir_all(&office.served).expect("ours");
+    office.laptop_mount =
+        Share::serving(&office.cluster.place("server"), office.cluster.place("road/Photos"));
+    until_told(&office.cluster, "laptop", "nothing new in this folder is backed up");
+}
+
+#[test]
+fn two_studios_that_both_lack_the_share_do_not_rely_on_each_other() {
+    let Some(mut office) = Office::protected_by_both() else { return };
+    office.laptop_mount = None;
+    until_unplugged(&office.cluster);
+    office.studio_mount = None;
+    for node in ["studio", "laptop"] {
+        until_told(&office.cluster, node, "nothing new in this folder is backed up");
+    }
+}
+
+#[test]
+fn a_studio_that_leaves_out_more_of_a_share_is_not_relied_on() {
+    let Some(mut office) = Office::protected_by_both() else { return };
+    office.laptop_mount = None;
+    until_unplugged(&office.cluster);
+    office.cluster.ask("studio", &words!["watch", "exclude", "*.psb"]).done();
+    until_told(&office.cluster, "laptop", "nothing new in this folder is backed up");
+}
+
+#[test]
+fn the_last_saves_on_a_share_count_until_another_studio_has_stored_them() {
+    let Some(mut office) = Office::protected_by_both() else { return };
+    office.cluster.stop("studio");
+    let recording = keep_writing(&office.served.join("Adams"));
+    office.cluster.until("laptop", "it has seen the file", |_| {
+        folder_on_laptop(&office.cluster)["tally"]["waiting"] == 1
+    });
+    office.laptop_mount = None;
+    drop(recording);
+    until_told(&office.cluster, "laptop", "before the latest changes were backed up");
+
+    office.cluster.start("studio");
+    office.cluster.introduce("studio", "laptop");
+    let status =
+        office.cluster.until("laptop", "the studio has scanned", |status| not_backed_up(status).is_empty());
+    assert_eq!(office.cluster.status("studio")["shoots"][0]["files"], 4, "{status:#}");
+    until_safe(&office.cluster, "laptop");
+}
+
+#[test]
+fn work_that_left_on_a_drive_counts_until_another_studio_has_stored_it() {
+    let mut cluster = Cluster::easily_safe();
+    let [image, at_desk, on_road] = ["image", "desk/T7", "road/T7"].map(|name| cluster.place(name));
+    let Some(drive) = Plugged::at(&at_desk, &image, "ext4") else { return };
+    protect(&cluster, &at_desk.join("Jobs"));
+    add_laptop(&mut cluster);
+    // Both studios see this machine's mounts, so only the one that has the drive may run.
+    cluster.stop("studio");
+    drop(drive);
+
+    let drive = Plugged::at(&on_road, &image, "ext4");
+    let folder = on_road.join("Jobs");
+    cluster.ask("laptop", &words!["watch", "add", folder, "--shoot-per-folder"]).done();
+    cluster.until("laptop", "it has scanned", |status| not_backed_up(status).is_empty());
+    write(&folder, "Adams/Main.lrcat.lock", b"");
+    write(&folder, "Adams/Main.lrcat", b"today's edits");
+    cluster.until("laptop", "the catalog waits", |status| warns(status, "Main.lrcat"));
+    cluster.stop("laptop");
+    fs::remove_file(folder.join("Adams/Main.lrcat.lock")).expect("closed");
+    drop(drive);
+    cluster.start("laptop");
+    until_told(&cluster, "laptop", "before the latest changes were backed up");
+
+    cluster.start("studio");
+    cluster.introduce("studio", "laptop");
+    cluster.until("studio", "the laptop has told", |status| warns(status, "laptop has"));
+    until_told(&cluster, "laptop", "before the latest changes were backed up");
+
+    cluster.stop("laptop");
+    let drive = Plugged::at(&at_desk, &image, "ext4");
+    cluster.until("studio", "it has answered", |_| {
+        cluster.said("studio").contains("scanned for another studio")
+    });
+    assert!(cluster.ask("studio", &words!["files", "Adams"]).out.contains("Main.lrcat"));
+    drop(drive);
+    cluster.stop("studio");
+    cluster.start("studio");
+    cluster.start("laptop");
+    cluster.introduce("studio", "laptop");
+    until_safe(&cluster, "laptop");
+}
