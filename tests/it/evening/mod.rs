@@ -6,6 +6,7 @@ mod ingest;
 #[cfg(target_os = "linux")]
 mod inventory;
 mod moving;
+mod namesakes;
 mod originals;
 mod pages;
 #[cfg(target_os = "linux")]

@@ -1,5 +1,6 @@
 //! Why nothing is deleted or taken back.
 
+use safelight_common::notice::terminal;
 use safelight_common::{Explain, Notice, Step, notice};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -18,6 +19,10 @@ pub enum TrashError {
     NeedsRestart,
     #[error("these files are in the folder of another job: {folders}; nothing was deleted")]
     InOtherJob { folders: String },
+    #[error(
+        "{shoot} may be more than one job, because its folders have no photo in common: {folders}; nothing was deleted"
+    )]
+    SeveralJobs { shoot: String, folders: String },
 }
 
 impl Explain for TrashError {
@@ -27,6 +32,10 @@ impl Explain for TrashError {
             Self::InOtherJob { .. } => {
                 "remove them from that folder first. If it is this shoot's own folder, give the shoot that name".into()
             }
+            Self::SeveralJobs { .. } => notice!(
+                "split off the photos that you want to keep, or {}",
+                terminal("add '*' after the shoot's name to delete all of them", "select the photos to delete")
+            ),
             Self::NothingDeleted { .. } => Step::Trash.into(),
             Self::NeedsRestart => "restart Safelight, and try again".into(),
             Self::Erased { .. } => "if you still have the card or another copy, take it in again".into(),

@@ -7,7 +7,7 @@ use safelight_common::{Failure, Notice, notice};
 use safelight_folders::tree::parent;
 use safelight_library::checkout::account::text;
 use safelight_library::checkout::folder::Folder;
-use safelight_library::folders::other_jobs::{Guest, guests_elsewhere, guests_in};
+use safelight_library::folders::other_jobs::{Guest, guests_elsewhere, guests_in, unrelated_folders};
 use safelight_library::layout::Members;
 use safelight_library::listing::{Listing, shown};
 use safelight_library::shoots::{ShootView, title};
@@ -17,7 +17,7 @@ use super::error::TrashError;
 use crate::app::App;
 
 /// Finds the files of `shoot` in the folders of other jobs. For files that are deleted by name, only this computer's folders count:
-/// the folders of a lost studio never change, and would keep a file for good.
+/// the folders of a lost studio never change, and would keep a file for good. Fails for a whole shoot that may be several jobs.
 pub(super) async fn guests(
     app: &App,
     shoot: &ShootView,
@@ -33,6 +33,10 @@ pub(super) async fn guests(
         guests.extend(guests_in(&folder, &members).await?);
     }
     if is_whole_shoot {
+        let folders = unrelated_folders(&app.library, &members).await?;
+        if !folders.is_empty() {
+            return Err(TrashError::SeveralJobs { shoot: title(shoot), folders: sample(&folders) }.into());
+        }
         guests.extend(guests_elsewhere(&app.library, &members).await?);
     }
     guests.retain(|guest| members.has(&guest.file));

@@ -1,0 +1,27 @@
+//! Two clients of one name.
+
+use super::protect;
+use crate::support::Cluster;
+use crate::support::folders::until_files;
+use crate::support::photos::one;
+use crate::words;
+
+#[test]
+fn deleting_a_shoot_does_not_take_a_second_client_of_its_name_unasked() {
+    let cluster = Cluster::easily_safe();
+    let red = cluster.place("Red");
+    let blue = cluster.place("Blue");
+    protect(&cluster, &red);
+    one(&blue, "Adams/9.CR3", 9, 300_000);
+    cluster.ask("studio", &words!["watch", "add", blue, "--shoot-per-folder"]).done();
+    until_files(&cluster, "Adams", 4);
+
+    cluster.ask("studio", &words!["delete", "Adams", "--with-copies"]).refused(&[
+        "more than one job",
+        "Red",
+        "Blue",
+    ]);
+    assert!(red.join("Adams/1.CR3").exists() && blue.join("Adams/9.CR3").exists());
+    let deleted = cluster.ask("studio", &words!["delete", "Adams", "*", "--with-copies"]).done();
+    assert_eq!(deleted["files"], 4);
+}
