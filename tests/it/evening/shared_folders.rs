@@ -47,6 +47,18 @@ impl Office {
         protect_on(&office.cluster, "laptop", &office.on_laptop);
         Some(office)
     }
+
+    /// Turns the studio off, and takes the share from the laptop while a file in `job` is still being written.
+    fn leave_during_a_save(&mut self, job: &str) {
+        self.cluster.stop("studio");
+        let recording = keep_writing(&self.served.join(job));
+        self.cluster.until("laptop", "it has seen the file", |_| {
+            folder_on_laptop(&self.cluster)["tally"]["waiting"] == 1
+        });
+        self.laptop_mount = None;
+        drop(recording);
+        until_told(&self.cluster, "laptop", "before the latest changes were backed up");
+    }
 }
 
 fn protect_on(cluster: &Cluster, node: &str, folder: &Path) {
@@ -160,21 +172,28 @@ fn a_studio_that_leaves_out_more_of_a_share_is_not_relied_on() {
 #[test]
 fn the_last_saves_on_a_share_count_until_another_studio_has_stored_them() {
     let Some(mut office) = Office::protected_by_both() else { return };
-    office.cluster.stop("studio");
-    let recording = keep_writing(&office.served.join("Adams"));
-    office.cluster.until("laptop", "it has seen the file", |_| {
-        folder_on_laptop(&office.cluster)["tally"]["waiting"] == 1
-    });
-    office.laptop_mount = None;
-    drop(recording);
-    until_told(&office.cluster, "laptop", "before the latest changes were backed up");
-
+    office.leave_during_a_save("Adams");
     office.cluster.start("studio");
     office.cluster.introduce("studio", "laptop");
     let status =
         office.cluster.until("laptop", "the studio has scanned", |status| not_backed_up(status).is_empty());
     assert_eq!(office.cluster.status("studio")["shoots"][0]["files"], 4, "{status:#}");
     until_safe(&office.cluster, "laptop");
+}
+
+#[test]
+fn a_job_that_was_moved_away_before_the_other_studio_scanned_stays_not_backed_up() {
+    let Some(mut office) = Office::protected_by_both() else { return };
+    office.leave_during_a_save("Clark");
+    fs::rename(office.served.join("Clark"), office.served.with_file_name("Done")).expect("moved");
+    office.cluster.start("studio");
+    office.cluster.introduce("studio", "laptop");
+    let has_answered = |_: &Value| office.cluster.said("studio").contains("scanned for another studio");
+    office.cluster.until("studio", "it has answered", has_answered);
+    // Until the answer arrives, the files count as under way.
+    office.cluster.until("laptop", "it needs the owner", |status| {
+        status["not_backed_up"]["files"] == 1 && status["not_backed_up"]["under_way"] == 0
+    });
 }
 
 #[test]

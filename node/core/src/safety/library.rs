@@ -163,7 +163,8 @@ pub(super) fn studios_with_open_work(node: &Node) -> impl Iterator<Item = NodeId
     })
 }
 
-fn has_left(node: &Node, studio: &NodeId) -> bool {
+/// Whether `studio` is lost, retired or replaced.
+pub fn has_left(node: &Node, studio: &NodeId) -> bool {
     let manifest = node.manifest();
     if manifest.is_lost(studio) || node.condition(studio) == Some(Condition::Retired) {
         return true;

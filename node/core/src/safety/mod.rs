@@ -26,7 +26,7 @@ pub use self::evidence::{
 };
 pub use self::history::find_pages;
 pub use self::inventory::{Succession, shoots_losing_a_copy};
-pub use self::library::{Assessment, assess};
+pub use self::library::{Assessment, assess, has_left};
 pub use self::originals::{Fault, OriginalsFault, OriginalsJudge};
 pub use self::reliance::{Reliance, Silent};
 pub use self::shoot::{ShootAssessment, ShootAssessor, forecast};

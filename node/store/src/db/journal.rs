@@ -218,6 +218,25 @@ impl Store {
         })
     }
 
+    /// Whether a history has ever had a `wanted` item at `key`.
+    pub fn has_ever_had(
+        &self,
+        history: HistoryId,
+        key: &[u8],
+        wanted: impl Fn(&Item) -> bool,
+    ) -> Result<bool> {
+        self.read_journal(|read| {
+            for row in
+                read.open_table(CHANGES)?.range((&history.0, key, 0)..=(&history.0, key, u64::MAX))?.rev()
+            {
+                if item(row?.1.value())?.is_some_and(|item| wanted(&item)) {
+                    return Ok(true);
+                }
+            }
+            Ok(false)
+        })
+    }
+
     /// The studios that have written a page.
     pub fn journal_writers(&self) -> Result<BTreeSet<NodeId>> {
         Ok(self.histories(|_| true, 0)?.into_iter().map(|history| history.studio).collect())

@@ -13,6 +13,7 @@ use safelight_common::{Failure, Notice, blocking, wall_millis};
 use safelight_folders::disk::Stat;
 use safelight_folders::scan::{Scan, is_work};
 use safelight_folders::tree::{Edits, Path, ancestors, is_within, last_name, package, parent, path_of};
+use safelight_proto::journal::Item;
 use safelight_store::db::backlog::{Gap, Inlet, Sample};
 
 use super::watcher::Watcher;
@@ -157,6 +158,28 @@ impl Watcher {
             backlog.gaps(inlet).values().all(|gap| gap.is_left_out || gap.samples.iter().any(is_here))
         });
         backlog.close(|inlet| open.contains(inlet)).await;
+    }
+}
+
+impl Folder {
+    /// Whether another studio has recorded each sample of the files that were pending here, or a later save of it. Its scan alone
+    /// does not prove that, because their job may have been moved away first. Blocks.
+    pub(super) fn has_samples_stored_elsewhere(&self) -> Result<bool, Failure> {
+        let me = self.library.engine.me;
+        let histories =
+            self.store().histories(|history| history.studio != me && history.subject.is_folder(), 0)?;
+        for sample in self.state()?.pending_samples {
+            let earliest_ns = sample.modified_ns.saturating_sub(TIME_TOLERANCE_NS);
+            let is_as_recent = |item: &Item| item.file().is_some_and(|file| file.modified_ns >= earliest_ns);
+            let mut is_stored = false;
+            for history in &histories {
+                is_stored |= self.store().has_ever_had(history.id, &sample.path, is_as_recent)?;
+            }
+            if !is_stored {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 }
 

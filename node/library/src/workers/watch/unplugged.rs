@@ -184,11 +184,13 @@ impl Watcher {
         let has_gaps = gaps.values().any(|gap| !gap.is_left_out && gap.reason.code() != ONLY_HERE);
         let earlier_files =
             earlier.iter().filter(|(_, gap)| !gap.is_left_out).map(|(_, gap)| gap.files).sum();
+        let is_answered =
+            |gap: &Gap| request_of(gap).is_some_and(|request| coverage.completed.contains(&request));
+        let is_stored = !has_gaps
+            && earlier.as_ref().is_some_and(|(_, gap)| is_answered(gap))
+            && self.folder.with(Folder::has_samples_stored_elsewhere).await.unwrap_or(false);
         // New work needs a new request: the earlier one may have been completed before it was saved.
-        gaps.extend(earlier.filter(|(_, gap)| {
-            let is_completed = request_of(gap).is_some_and(|request| coverage.completed.contains(&request));
-            !has_new_work && (has_gaps || !is_completed)
-        }));
+        gaps.extend(earlier.filter(|_| !is_stored && !has_new_work));
         let was_widened = self.folder.shared.was_widened.swap(false, Ordering::Relaxed);
         let left_early = if is_share { SHARE_LEFT_EARLY } else { DRIVE_LEFT_EARLY };
         let why = (has_new_work || has_gaps).then_some(left_early);
@@ -198,7 +200,7 @@ impl Watcher {
             ask_for_drive(&mut gaps, &path, why, files.max(earlier_files).max(1), self.shoot());
         }
         if let Some(gap) = gaps.get_mut(&path).filter(|gap| request_of(gap).is_some()) {
-            gap.is_under_way = coverage.is_live && !has_gaps;
+            gap.is_under_way = coverage.is_live && !has_gaps && !is_answered(gap);
         }
         if !is_identified {
             let reason = Notice::from(HAS_NO_ID).coded(UNIDENTIFIED);
@@ -212,7 +214,10 @@ impl Watcher {
         if state.is_outdated {
             self.clear_outdated().await;
         }
-        let idle_studio = coverage.mounted_on.as_ref().filter(|_| !coverage.is_live);
+        let idle_studio = coverage
+            .mounted_on
+            .as_ref()
+            .filter(|_| !coverage.is_live && !library.backlog.is_open(&self.folder.inlet()));
         let unwatched = idle_studio.map(|studio| unwatched_share(&path, studio));
         let course = WatchState {
             unplugged_since_ms: Some(seen_ms),

@@ -11,7 +11,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use safelight_common::{Failure, Signal, timing};
-use safelight_core::node::{Condition, Node};
+use safelight_core::node::Node;
+use safelight_core::safety::has_left;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_engine::workers::housekeeping::{publish_shared_folders, shared_folders};
 use safelight_proto::limit;
@@ -28,7 +29,7 @@ const PAUSE_FACTOR: u32 = 100;
 
 pub const DRIVE_LEFT_EARLY: &str =
     "its drive was unplugged before the latest changes were backed up. Plug it in again";
-pub const SHARE_LEFT_EARLY: &str = "its share was disconnected before the latest changes were backed up. Connect it again, or leave on another computer that protects it";
+pub const SHARE_LEFT_EARLY: &str = "its share was disconnected before the latest changes were backed up. Connect it again, or keep another computer that protects it turned on";
 
 /// The number of the scan request that `gap` stands for. `None` if no scan elsewhere can close it.
 pub fn request_of(gap: &Gap) -> Option<u64> {
@@ -44,12 +45,10 @@ struct Studio {
 
 fn other_studios(node: &Node) -> Vec<Studio> {
     let manifest = node.manifest();
-    let in_use = manifest.members().iter().filter(|(id, member)| {
-        **id != node.id()
-            && member.role == Role::Studio
-            && !manifest.is_lost(id)
-            && node.condition(id) != Some(Condition::Retired)
-    });
+    let in_use = manifest
+        .members()
+        .iter()
+        .filter(|(id, member)| **id != node.id() && member.role == Role::Studio && !has_left(node, id));
     let studios = in_use.map(|(id, _)| Studio {
         name: node.name_of(id),
         is_connected: node.is_near(id),
