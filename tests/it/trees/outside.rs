@@ -175,6 +175,44 @@ fn a_renamed_job_with_nested_photos_is_noticed_and_protected_as_a_whole() {
 }
 
 #[test]
+fn a_job_is_found_however_deep_it_lies() {
+    let mut cluster = Cluster::easily_safe();
+    let point = cluster.place("media/Finished");
+    let Some(_drive) = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M") else { return };
+    let jobs = cluster.place("Jobs");
+    let photo = "a photo of the wedding".repeat(40).into_bytes();
+    let deep = "Photos/Work/Weddings/2027/01/Okafor";
+    write(&jobs, "Okafor/1.jpg", &photo);
+    write(&point.join("Jobs").join(deep), "1.jpg", &photo);
+    write(&point.join("Jobs").join(deep), "1.xmp", b"5 stars");
+    cluster.stop("studio");
+    let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    cluster.until("studio", "it is named", |status| named(status) == [deep]);
+}
+
+#[test]
+fn a_catalog_that_was_moved_out_counts_from_its_next_edit() {
+    let mut cluster = Cluster::easily_safe();
+    let point = cluster.place("media/Finished");
+    let Some(_drive) = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M") else { return };
+    let pictures = cluster.place("Pictures");
+    write(&pictures, "Lightroom/Main.lrcat", b"Monday");
+    write(&point, "Jobs/Of a colleague/Other.lrcat", b"never protected");
+    cluster.stop("studio");
+    let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
+    cluster.ask("studio", &words!["watch", "add", pictures, "--shoot-per-folder"]).done();
+    cluster
+        .until("studio", "it is in", |status| status["verdict"] == "safe" && status["shoots"][0].is_object());
+
+    fs::remove_dir_all(pictures.join("Lightroom")).expect("moved");
+    write(&point, "Jobs/Catalog/Main.lrcat", b"Tuesday");
+    cluster.until("studio", "it is named", |status| named(status) == ["Catalog/Main.lrcat"]);
+    cluster.ask("studio", &words!["watch", "add", point.join("Jobs/Catalog"), "--shoot-per-folder"]).done();
+    cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
+}
+
+#[test]
 fn a_job_counts_also_if_it_lies_loose_on_a_drive_or_in_the_home_folder() {
     let mut cluster = Cluster::easily_safe();
     let point = cluster.place("media/Client");

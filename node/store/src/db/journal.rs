@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use redb::{ReadTransaction, ReadableTable, TableDefinition};
 use safelight_folders::history::{History, Line, Mark, order};
-use safelight_folders::tree::Tree;
+use safelight_folders::tree::{Tree, last_name};
 use safelight_proto::id::Hash;
 use safelight_proto::id::{HistoryId, NodeId, RollId};
 use safelight_proto::journal::{Item, Moment, Page};
@@ -230,6 +230,18 @@ impl Store {
                 read.open_table(CHANGES)?.range((&history.0, key, 0)..=(&history.0, key, u64::MAX))?.rev()
             {
                 if item(row?.1.value())?.is_some_and(|item| wanted(&item)) {
+                    return Ok(true);
+                }
+            }
+            Ok(false)
+        })
+    }
+
+    /// Whether any history has ever had a file called `name`, in any folder. Reads every key of the journal.
+    pub fn has_ever_had_name(&self, name: &[u8]) -> Result<bool> {
+        self.read_journal(|read| {
+            for row in read.open_table(CHANGES)?.iter()? {
+                if last_name(row?.0.value().1) == name {
                     return Ok(true);
                 }
             }

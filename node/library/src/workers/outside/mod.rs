@@ -16,6 +16,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use parking_lot::Mutex;
+use safelight_common::notice::public;
 use safelight_common::{Failure, Notice, Signal, Step, notice, timing, wall_millis};
 use safelight_core::node::Node;
 use safelight_drive::volumes::timeout::Line;
@@ -32,7 +33,7 @@ use tokio::sync::watch;
 
 use self::fingerprint::Readings;
 use self::sample::Sample;
-use self::search::{Search, ShootNames};
+use self::search::{Search, ShootNames, is_catalog};
 use super::watch::departed::report_outside_job;
 use crate::backlog::{Gaps, file_gap};
 use crate::camera_folders::made_by_cameras;
@@ -281,7 +282,11 @@ fn survey(
     // A search that ran out of time proves nothing about the jobs that it did not reach.
     gaps.retain(|path, _| !jobs.is_complete && !jobs.found.contains_key(Path::new(path)));
     for (job, new_work) in jobs.found.iter().filter(|(_, new_work)| new_work.files > 0) {
-        let advice = new_work.folder_to_protect.as_deref().map_or_else(loose_files_advice, advice);
+        let advice = match new_work.folder_to_protect.as_deref() {
+            folder if is_catalog(job) => catalog_advice(folder),
+            Some(folder) => advice(folder),
+            None => loose_files_advice(),
+        };
         let gap = Gap {
             files: new_work.files,
             is_under_way: !new_work.is_settled,
@@ -325,6 +330,17 @@ fn loose_files_advice() -> Notice {
         "job-outside",
         "this folder is outside your protected folders, and has loose photos of a job, with new or changed work. Move them into a protected folder"
     )
+}
+
+fn catalog_advice(folder_to_protect: Option<&Path>) -> Notice {
+    const CHANGED: &str =
+        "this catalog is outside your protected folders, and has changes that are not backed up";
+    match folder_to_protect.map(|folder| Step::WatchJobs { folder: folder.display().to_string() }) {
+        Some(step) => {
+            notice!("job-outside", "{}. If you work in it, protect it: `{}`", public(&CHANGED), step)
+        }
+        None => notice!("job-outside", "{}. Move it into a protected folder", public(&CHANGED)),
+    }
 }
 
 fn advice(folder_to_protect: &Path) -> Notice {

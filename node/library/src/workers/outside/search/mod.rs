@@ -3,6 +3,8 @@
 //! A drive may hold years of photos, so files are compared by their length first, and camera formats then by their first megabyte.
 //! That is enough to raise a gap. Nothing is cleared or erased because of it. All of this blocks.
 
+mod catalogs;
+
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 use std::fs::Metadata;
@@ -21,14 +23,13 @@ use safelight_proto::id::Hash;
 use safelight_store::db::backlog;
 use safelight_store::{Store, StoreError};
 
+pub use self::catalogs::is_catalog;
 use super::fingerprint::{
     Fingerprint, MIN_PHOTO_BYTES, RECENT, Reading, Readings, age, is_picture, is_picture_or_sidecar,
 };
 use super::sample::{Sample, Sampler};
 use crate::workers::watch::departed::MAX_SAMPLES;
 
-/// Deep enough for `Archive/2026/Weddings/Smith/RAW`.
-const MAX_DEPTH: usize = 5;
 const MAX_FOLDERS: usize = 4096;
 /// Less than the timeout for a drive.
 const MAX_TIME: Duration = Duration::from_secs(10);
@@ -121,12 +122,13 @@ impl Search<'_> {
         let mut run = Run { search: self, top, readings, names: HashMap::new(), deadline };
         let mut sampler = Sampler::default();
         let mut found = BTreeMap::new();
+        let mut catalogs = Vec::new();
         let is_covered = top.ancestors().any(|above| self.covered.contains(above));
-        let mut queue = VecDeque::from_iter((!is_covered).then(|| (top.to_owned(), 0)));
+        let mut queue = VecDeque::from_iter((!is_covered).then(|| top.to_owned()));
         for _ in 0..MAX_FOLDERS {
-            let Some((folder, depth)) = queue.pop_front() else { break };
+            let Some(folder) = queue.pop_front() else { break };
             let listing = run.list(&folder);
-            let is_home = depth == 0 && self.is_home;
+            let is_home = folder == top && self.is_home;
             if is_home && (self.reported.contains(top) || run.has_known_photos(&listing.files, false)?) {
                 let mut new_work = NewWork::default();
                 run.count_new(top, &listing.files, is_picture_or_sidecar, &mut new_work)?;
@@ -143,19 +145,25 @@ impl Search<'_> {
                 found.insert(folder, new_work);
                 continue;
             }
+            catalogs.extend(listing.files.iter().filter(|path| is_catalog(path)).cloned());
             if self.takes_sample {
                 sampler.add(&folder, listing.files);
             }
-            if depth < MAX_DEPTH && queue.len() < MAX_FOLDERS {
-                queue.extend(listing.folders.into_iter().map(|below| (below, depth + 1)));
+            if queue.len() < MAX_FOLDERS {
+                queue.extend(listing.folders);
             }
         }
         for folder in run.beside(&found) {
             let new_work = run.new_work(&folder, is_picture)?;
             found.extend((new_work.files > 0).then_some((folder, new_work)));
         }
+        catalogs
+            .retain(|catalog| !catalog.ancestors().any(|above| above != top && found.contains_key(above)));
+        for catalog in catalogs {
+            found.extend(run.moved_catalog(&catalog)?.map(|new_work| (catalog, new_work)));
+        }
         let sample = sampler.finish(found.keys(), self.store, run.readings)?;
-        Ok(Jobs { found, is_complete: true, sample })
+        Ok(Jobs { found, is_complete: !run.is_late(), sample })
     }
 }
 

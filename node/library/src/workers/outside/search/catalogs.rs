@@ -1,0 +1,41 @@
+//! Recognises a catalog that was moved out of the protected folders. It lies apart from its photos, and each edit changes its
+//! content, so only its file name identifies it.
+
+use std::path::Path;
+
+use safelight_folders::tree::last_name;
+use safelight_platform::fs::times::Times;
+use safelight_platform::path::portable;
+use safelight_store::StoreError;
+
+use super::super::fingerprint::{RECENT, age};
+use super::{NewWork, Run};
+
+/// Whether it is the database of a Lightroom or Capture One catalog.
+pub fn is_catalog(file: &Path) -> bool {
+    has_extension(file, "lrcat") || has_extension(file, "cocatalogdb")
+}
+
+fn has_extension(path: &Path, wanted: &str) -> bool {
+    path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case(wanted))
+}
+
+impl Run<'_> {
+    /// Returns `None` unless the catalog is in use, and the library has had one of its name. Archives are full of old copies.
+    pub(super) fn moved_catalog(&mut self, catalog: &Path) -> Result<Option<NewWork>, StoreError> {
+        let is_recent =
+            catalog.symlink_metadata().is_ok_and(|meta| age(Times::at(catalog, &meta).modified_ns) < RECENT);
+        let is_ours = self.search.reported.contains(catalog)
+            || is_recent && self.search.store.has_ever_had_name(last_name(&portable(catalog)))?;
+        if !is_ours {
+            return Ok(None);
+        }
+        let mut new_work = NewWork::default();
+        self.count_new(catalog, &[catalog.to_owned()], is_catalog, &mut new_work)?;
+        let folder = catalog.ancestors().skip(1).find(|above| !has_extension(above, "cocatalog"));
+        // The home folder is never protected as a whole.
+        new_work.folder_to_protect =
+            folder.filter(|folder| *folder != self.top || !self.search.is_home).map(Path::to_owned);
+        Ok(Some(new_work))
+    }
+}
