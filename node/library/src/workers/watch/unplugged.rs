@@ -172,7 +172,9 @@ impl Watcher {
         });
         let files = state.pending_files.max(last.tally.waiting + late.map(|(_, gap)| gap.files).sum::<u64>());
         gaps.values_mut().for_each(|gap| gap.is_under_way = false);
-        let deleted = self.deleted_files().await;
+        // A studio that has the share mounted knows whether deleted files still lie there.
+        let deleted =
+            if coverage.mounted_on.is_some() { Ok(Gaps::new()) } else { self.deleted_files().await };
         if deleted.is_ok() {
             let reason = Notice::from(DELETED);
             gaps.retain(|_, gap| gap.reason != reason);
