@@ -299,6 +299,13 @@ impl Watches {
         self.courses.lock().values().filter(|course| course.is_scanned()).map(|course| course.new_files).sum()
     }
 
+    /// The waiting files that are not among the new ones: catalogs that are open.
+    pub fn open_catalog_files(&self) -> u64 {
+        let courses = self.courses.lock();
+        let scanned = courses.values().filter(|course| course.is_scanned());
+        scanned.map(|course| course.tally.waiting.saturating_sub(course.new_files)).sum()
+    }
+
     pub fn course(&self, subject: &WatchTarget) -> WatchState {
         self.courses.lock().get(subject).cloned().unwrap_or_default()
     }

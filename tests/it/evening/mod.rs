@@ -1,6 +1,7 @@
 //! One laptop and what its owner has already: originals as a copy, advice, a new laptop, a colleague.
 
 mod advice;
+mod catalogs;
 mod guests;
 mod ingest;
 #[cfg(target_os = "linux")]

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use safelight_common::units::quoted;
-use safelight_common::{Notice, Step, notice, timing, wall_millis};
+use safelight_common::{Notice, Step, notice, timing};
 use safelight_folders::disk::Found;
 use safelight_folders::scan::Scan;
 use safelight_folders::tree::{Path, ancestors, files, package, parent};
@@ -24,7 +24,7 @@ use crate::walk::{VANISHED, why_unreadable};
 use crate::watches::WatchState;
 
 pub const DELETED: &str = "it still lies here, but it was deleted from the library. Take the delete back, add it to a shoot again, or remove it here";
-const STALE_LOCK: &str = "this catalog has been locked for more than 12 hours. Close Lightroom; if that is not running, delete the .lock file beside the catalog";
+const STALE_LOCK: &str = "this catalog has been locked for more than 12 hours with changes that are not backed up. Close Lightroom for a minute; if that is not running, delete the .lock file beside the catalog";
 const EMPTY: &str =
     "it is empty. If it is stored only in a cloud, download it. Otherwise replace or delete it";
 const RESTLESS: &str = "it keeps changing. It is taken in once the program that writes it has finished";
@@ -35,8 +35,6 @@ const IN_PACKAGE: &str =
 pub const QUEUED: &str = "queued";
 /// The code of the gap of a folder that cannot be scanned.
 pub const STUCK: &str = "folder-stuck";
-/// A catalog that has been locked for longer than a working day was left open, or its program has crashed.
-const STALE_MS: u64 = 12 * 3600 * 1000;
 
 impl Watcher {
     pub fn shoot(&self) -> Option<&str> {
@@ -69,6 +67,7 @@ impl Watcher {
 
     /// `done` are the changes of the scan that are recorded by now.
     pub async fn report(&self, drive: &Drive, scan: &Scan, done: &BTreeSet<Path>, mut course: WatchState) {
+        let overdue_catalogs = self.overdue_catalogs(scan).await;
         let (library, shown) = (&self.folder.library, |path: &[u8]| drive.at(path).display().to_string());
         let shoots: HashMap<_, _> = files(&scan.recorded)
             .filter(|(_, file)| !file.is_guest)
@@ -109,8 +108,7 @@ impl Watcher {
         for (path, pending) in self.settling.0.iter().filter(|(path, _)| !held.contains(*path)) {
             let Some(stat) = scan.stat(path) else { continue };
             let lock = package(path).and_then(|own| scan.locks.get(own));
-            // A date far ahead must not keep a lock fresh for ever.
-            let is_stale = lock.is_some_and(|ns| (*ns as u64 / 1_000_000).abs_diff(wall_millis()) > STALE_MS);
+            let is_stale = lock.is_some() && package(path).is_some_and(|own| overdue_catalogs.contains(own));
             if !is_stale && (lock.is_some() || stat.has_log) {
                 open_catalog
                     .get_or_insert_with(|| open_note(&drive.at(path), lock.is_some(), scan.record(path)));
