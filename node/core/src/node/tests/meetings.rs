@@ -176,6 +176,20 @@ fn a_silent_drive_of_any_medium_is_sighted_where_it_is_mounted() {
 }
 
 #[test]
+fn a_vault_sights_a_drive_as_a_studio_does() {
+    let mut world = three_sites();
+    let Body::Volume(info) = volume_info(2, Media::Usb) else { unreachable!("a volume") };
+    let info = VolumeInfo { trust_declared: false, absent: world.clocks(1).wall, ..*info };
+    world.tell(1, Event::Say(vec![Body::from(info.clone())]));
+    world.pass(10_000);
+    let sightings = world.node(FRIEND).current_sightings(&[volume(2)].into());
+    let report = NodeInfo { name: "friend".into(), sightings, ..NodeInfo::default() };
+    world.tell(FRIEND, Event::Say(vec![Body::from(report)]));
+    world.pass(10_000);
+    assert_eq!(world.node(1).sighted_on(world.node(1).id(), &info), [world.node(FRIEND).id()]);
+}
+
+#[test]
 fn a_drive_that_was_sighted_since_its_hosts_last_answer_clears_no_card() {
     let mut world = three_sites();
     world.pass(10_000);

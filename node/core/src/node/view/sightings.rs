@@ -1,5 +1,5 @@
-//! Observed places of drives. A silent drive counts where its own computer stands, or where it is meant to be kept. If a studio
-//! finds it among its own mounts, it also counts as lost with that studio, until its own computer has it again. A drive with
+//! Observed places of drives. A silent drive counts where its own computer stands, or where it is meant to be kept. If another
+//! computer finds it among its mounts, it also counts as lost with that one, until its own computer has it again. A drive with
 //! volumes of two computers counts as lost with either.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,12 +24,12 @@ pub(crate) struct Observations {
 }
 
 impl State {
-    /// The studios that have seen this volume of `host` since `host` last had it. Empty while it answers.
+    /// The computers that have seen this volume of `host` since `host` last had it. Empty while it answers.
     pub fn sighted_on(&self, host: NodeId, info: &VolumeInfo) -> Vec<NodeId> {
         if info.absent == 0 && self.is_near(&host) {
             return Vec::new();
         }
-        self.sightings_of(&info.volume).map(|(studio, _)| studio).collect()
+        self.sightings_of(&info.volume).map(|(computer, _)| computer).collect()
     }
 
     pub(crate) fn observations(&self) -> Observations {
@@ -66,12 +66,9 @@ impl State {
         Observations { visited, same_drive, maybe_same_drive }
     }
 
-    /// The silent drives that this studio should look for: they count at another place, and can be carried here.
+    /// The silent drives that this computer should look for: they count at another place, and can be carried here.
     /// Their declared medium does not matter, because the disk of a NAS can be carried, too.
     pub fn drives_expected_elsewhere(&self) -> BTreeSet<VolumeId> {
-        if !self.am_studio() {
-            return BTreeSet::new();
-        }
         let manifest = self.manifest();
         let here = manifest.stands_at(&self.id());
         let expected = manifest.each_volume().filter(|(host, info)| {
@@ -85,7 +82,7 @@ impl State {
         expected.map(|(_, info)| info.volume).collect()
     }
 
-    /// The sightings that this studio should publish: those that still hold, and new ones of the `mounted` volumes.
+    /// The sightings that this computer should publish: those that still hold, and new ones of the `mounted` volumes.
     pub fn current_sightings(&self, mounted: &BTreeSet<VolumeId>) -> BTreeMap<VolumeId, u64> {
         let manifest = self.manifest();
         let mut all = manifest.node(&self.id()).map(|info| info.sightings.clone()).unwrap_or_default();
@@ -97,7 +94,7 @@ impl State {
         all.into_iter().take(limit::SIGHTINGS).collect()
     }
 
-    /// Whether a new record of `volume` would void a sighting. The studio that made it may be off while the drive is back.
+    /// Whether a new record of `volume` would void a sighting. The computer that made it may be off while the drive is back.
     pub(super) fn has_outdated_sighting(&self, volume: &VolumeId) -> bool {
         self.sightings_of(volume).any(|(_, at)| at < self.now().wall)
     }
@@ -108,6 +105,6 @@ impl State {
             .members()
             .iter()
             .filter_map(|(id, _)| Some((*id, *manifest.node(id)?.sightings.get(volume)?)));
-        all.filter(|(id, at)| self.is_studio(id) && *at > manifest.last_had(*volume))
+        all.filter(|(_, at)| *at > manifest.last_had(*volume))
     }
 }

@@ -1,4 +1,4 @@
-//! Looks for other computers' silent drives among this studio's mounts, and publishes where they were seen.
+//! Looks for other computers' silent drives among this computer's mounts, and publishes where they were seen.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -37,7 +37,9 @@ impl Worker for Sightings {
 
 /// Returns whether there is any drive to look for.
 pub(super) async fn update(engine: &Arc<Engine>) -> Result<bool, Stopped> {
-    let is_looking = engine.core.ask(|node| !node.drives_expected_elsewhere().is_empty()).await?;
+    // A bucket's node runs on the computer that tends it, but counts at another place.
+    let is_looking = engine.tended.is_none()
+        && engine.core.ask(|node| !node.drives_expected_elsewhere().is_empty()).await?;
     let mut mounted = BTreeSet::new();
     if is_looking && let Ok(Some(found)) = timeout(SEARCH_TIMEOUT, engine.volumes.on_mounted_drives()).await {
         mounted.extend(found.into_keys());
