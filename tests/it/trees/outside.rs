@@ -213,6 +213,22 @@ fn a_catalog_that_was_moved_out_counts_from_its_next_edit() {
 }
 
 #[test]
+fn a_catalog_that_was_exported_with_its_job_counts() {
+    let mut cluster = Cluster::easily_safe();
+    let point = cluster.place("media/Finished");
+    let Some(_drive) = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M") else { return };
+    let jobs = cluster.place("Jobs");
+    let photo = "a photo of the wedding".repeat(40).into_bytes();
+    write(&jobs, "Okafor/1.jpg", &photo);
+    write(&point, "Jobs/Travel/Okafor/1.jpg", &photo);
+    write(&point, "Jobs/Travel/Travel.lrcat", b"edits on the road");
+    cluster.stop("studio");
+    let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    cluster.until("studio", "it is named", |status| named(status) == ["Travel/Travel.lrcat"]);
+}
+
+#[test]
 fn a_job_counts_also_if_it_lies_loose_on_a_drive_or_in_the_home_folder() {
     let mut cluster = Cluster::easily_safe();
     let point = cluster.place("media/Client");

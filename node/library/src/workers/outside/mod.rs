@@ -111,11 +111,10 @@ impl OutsideJobs {
         if !self.roots.values().any(is_due) {
             return Ok(());
         }
-        // Asked first, so that no record can arrive between the indexing and this answer.
-        let is_out_of_touch = self.library.engine.core.ask(may_lack_jobs).await?;
+        let has_other_studio = self.library.engine.core.ask(may_lack_jobs).await?;
         crate::index::catch_up(&self.library.engine).await?;
         let known =
-            Known { shoots: self.shoot_names().await?, covered: self.covered.clone(), is_out_of_touch };
+            Known { shoots: self.shoot_names().await?, covered: self.covered.clone(), has_other_studio };
         let due = self.roots.iter_mut().filter(|(_, root)| is_due(root));
         let searches = due.map(|(path, root)| root.search(&self.library, path, known.clone()));
         join_all(searches).await.into_iter().collect()
@@ -189,17 +188,14 @@ impl Worker for OutsideJobs {
 struct Known {
     shoots: Arc<ShootNames>,
     covered: Vec<PathBuf>,
-    is_out_of_touch: bool,
+    has_other_studio: bool,
 }
 
-/// Whether another studio may have stored jobs that this one has not heard of.
+/// Whether another studio may have stored jobs that this one has not heard of. One that seems connected may have just lost its network.
 fn may_lack_jobs(node: &Node) -> bool {
     let manifest = node.manifest();
-    let mut others =
-        manifest.members().iter().filter(|(id, member)| **id != node.id() && member.role == Role::Studio);
-    others.any(|(id, _)| {
-        !manifest.is_lost(id) && (!node.is_near(id) || node.is_behind() || node.missing_catalogs() > 0)
-    })
+    let mut others = manifest.members().iter().filter(|(id, _)| **id != node.id());
+    others.any(|(id, member)| member.role == Role::Studio && !manifest.is_lost(id))
 }
 
 impl Root {
@@ -252,7 +248,7 @@ fn survey(
     known: &Known,
     readings: &mut Readings,
 ) -> Result<Option<Survey>, Failure> {
-    let Known { shoots, covered, is_out_of_touch } = known;
+    let Known { shoots, covered, has_other_studio } = known;
     let store = &library.engine.store;
     let drive_id = file_system_id(top);
     let name = drive_id.clone().unwrap_or_else(|| top.display().to_string());
@@ -261,7 +257,7 @@ fn survey(
     let search = Search {
         is_home,
         // The home folder is never unplugged.
-        takes_sample: *is_out_of_touch && !is_home,
+        takes_sample: *has_other_studio && !is_home,
         store,
         shoots,
         // A card's own verdict accounts for its camera folders. A photo drive can have those, too, so the rest is searched.

@@ -1,6 +1,6 @@
 //! Judges a drive again after it was unplugged.
 //!
-//! While another studio is out of touch, a drive may hold a job that this computer has not heard of, so the search does not
+//! A drive may hold another studio's job that this computer has not heard of yet, so the search does not
 //! recognise it. A sample of the drive's recent files is therefore saved, and compared again as the library's records arrive.
 
 use std::collections::BTreeMap;

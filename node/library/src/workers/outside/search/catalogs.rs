@@ -1,5 +1,5 @@
-//! Recognises a catalog that was moved out of the protected folders. It lies apart from its photos, and each edit changes its
-//! content, so only its file name identifies it.
+//! Recognises the owner's catalogs outside the protected folders. Each edit changes a catalog's content, so it is known only by its
+//! file name, or by the jobs beside it.
 
 use std::path::Path;
 
@@ -21,12 +21,18 @@ fn has_extension(path: &Path, wanted: &str) -> bool {
 }
 
 impl Run<'_> {
-    /// Returns `None` unless the catalog is in use, and the library has had one of its name. Archives are full of old copies.
-    pub(super) fn moved_catalog(&mut self, catalog: &Path) -> Result<Option<NewWork>, StoreError> {
+    /// Returns `None` unless the catalog is in use, since archives are full of old copies. It also needs a name that the library has had,
+    /// or a folder that `has_jobs`, as Lightroom's "Export as Catalog" makes.
+    pub(super) fn work_in_catalog(
+        &mut self,
+        catalog: &Path,
+        has_jobs: bool,
+    ) -> Result<Option<NewWork>, StoreError> {
         let is_recent =
             catalog.symlink_metadata().is_ok_and(|meta| age(Times::at(catalog, &meta).modified_ns) < RECENT);
         let is_ours = self.search.reported.contains(catalog)
-            || is_recent && self.search.store.has_ever_had_name(last_name(&portable(catalog)))?;
+            || is_recent
+                && (has_jobs || self.search.store.has_ever_had_name(last_name(&portable(catalog)))?);
         if !is_ours {
             return Ok(None);
         }

@@ -88,7 +88,7 @@ pub struct Search<'a> {
     pub exclusions: Exclusions,
     /// The home folder holds much besides photos, so it is never a job as a whole. Only its loose files can be one.
     pub is_home: bool,
-    /// Another studio is out of touch, so a folder that is no known job may still be one.
+    /// Another studio may be out of touch, so a folder that is no known job may still be one.
     pub takes_sample: bool,
 }
 
@@ -159,8 +159,11 @@ impl Search<'_> {
         }
         catalogs
             .retain(|catalog| !catalog.ancestors().any(|above| above != top && found.contains_key(above)));
+        let jobs = Vec::from_iter(found.keys().cloned());
         for catalog in catalogs {
-            found.extend(run.moved_catalog(&catalog)?.map(|new_work| (catalog, new_work)));
+            let folder = catalog.parent().filter(|folder| *folder != top);
+            let has_jobs = folder.is_some_and(|folder| jobs.iter().any(|job| job.starts_with(folder)));
+            found.extend(run.work_in_catalog(&catalog, has_jobs)?.map(|new_work| (catalog, new_work)));
         }
         let sample = sampler.finish(found.keys(), self.store, run.readings)?;
         Ok(Jobs { found, is_complete: !run.is_late(), sample })
