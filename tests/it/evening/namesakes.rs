@@ -1,5 +1,9 @@
 //! Two clients of one name.
 
+use std::time::{Duration, SystemTime};
+
+use safelight_platform::fs::file::open_to_change_metadata;
+
 use super::protect;
 use crate::support::Cluster;
 use crate::support::folders::until_files;
@@ -24,4 +28,19 @@ fn deleting_a_shoot_does_not_take_a_second_client_of_its_name_unasked() {
     assert!(red.join("Adams/1.CR3").exists() && blue.join("Adams/9.CR3").exists());
     let deleted = cluster.ask("studio", &words!["delete", "Adams", "*", "--with-copies"]).done();
     assert_eq!(deleted["files"], 4);
+}
+
+#[test]
+fn deleting_a_shoot_does_not_take_last_years_card_of_its_name_unasked() {
+    let cluster = Cluster::easily_safe();
+    cluster.ask("studio", &words!["config", "working.folder", cluster.place("Pictures")]).done();
+    for days_ago in [500, 1] {
+        let card = cluster.place(&format!("card {days_ago}"));
+        let name = format!("DCIM/100CANON/{days_ago}.CR3");
+        one(&card, &name, days_ago, 100_000);
+        let taken = SystemTime::now() - Duration::from_secs(days_ago * 86_400);
+        open_to_change_metadata(&card.join(name)).and_then(|photo| photo.set_modified(taken)).expect("dated");
+        cluster.ingest("studio", &card, "Smith");
+    }
+    cluster.ask("studio", &words!["delete", "Smith", "--with-copies"]).refused(&["more than one job"]);
 }

@@ -7,7 +7,8 @@ use safelight_common::{Failure, Notice, notice};
 use safelight_folders::tree::parent;
 use safelight_library::checkout::account::text;
 use safelight_library::checkout::folder::Folder;
-use safelight_library::folders::other_jobs::{Guest, guests_elsewhere, guests_in, unrelated_folders};
+use safelight_library::folders::namesakes::job_folders;
+use safelight_library::folders::other_jobs::{Guest, guests_elsewhere, guests_in};
 use safelight_library::layout::Members;
 use safelight_library::listing::{Listing, shown};
 use safelight_library::shoots::{ShootView, title};
@@ -33,8 +34,8 @@ pub(super) async fn guests(
         guests.extend(guests_in(&folder, &members).await?);
     }
     if is_whole_shoot {
-        let folders = unrelated_folders(&app.library, &members).await?;
-        if !folders.is_empty() {
+        let folders = job_folders(&app.library, &members).await?;
+        if folders.len() > 1 {
             return Err(TrashError::SeveralJobs { shoot: title(shoot), folders: sample(&folders) }.into());
         }
         guests.extend(guests_elsewhere(&app.library, &members).await?);

@@ -11,6 +11,7 @@ pub mod everything;
 pub mod export;
 pub mod free;
 pub mod import;
+pub mod namesakes;
 pub mod other_jobs;
 pub mod refill;
 pub mod succession;

@@ -1,17 +1,13 @@
 //! Finds the files of a shoot that lie in the folder of another job. Freeing or deleting the shoot must not take them.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use safelight_common::Failure;
 use safelight_folders::names::caseless;
-use safelight_folders::tree::{Tree, ancestors, files, is_frame, join, last_name, parent, path_of};
-use safelight_proto::id::Hash;
+use safelight_folders::tree::{Tree, ancestors, files, last_name, parent, path_of};
 use safelight_proto::journal::{FileItem, Presence};
 
-use crate::checkout::account::text;
 use crate::checkout::folder::Folder;
-use crate::checkout::origins::history_path;
 use crate::context::Library;
 use crate::layout::{Layout, Members};
 use crate::store::with_store;
@@ -34,7 +30,7 @@ pub async fn guests_in(folder: &Folder, shoot: &Members) -> Result<Vec<Guest>, F
 }
 
 /// The records of `shoot` in a folder of jobs. A folder that goes to one shoot has no jobs. Blocks.
-fn part_in(folder: &Folder, shoot: &Members) -> Result<Tree, Failure> {
+pub(super) fn part_in(folder: &Folder, shoot: &Members) -> Result<Tree, Failure> {
     let watched = WatchSettings::of(folder.store()).folders;
     let is_one_shoot = watched.iter().any(|one| one.path.as_path() == folder.path && !one.shoot_per_folder);
     if is_one_shoot && !folder.is_working() {
@@ -53,43 +49,6 @@ pub async fn guests_elsewhere(library: &Library, shoot: &Members) -> Result<Vec<
         Ok(trees.flat_map(|(_, tree)| in_other_jobs(&tree, &shoot.names)).collect())
     };
     with_store(&library.engine, find).await
-}
-
-/// Returns the folders of `shoot` if they may hold different jobs, and nothing otherwise.
-///
-/// Job folders of one name go into one shoot, even if they lie on different drives and belong to different clients. Only a photo
-/// that two of them have, or once had, shows that they are one job.
-pub async fn unrelated_folders(library: &Arc<Library>, shoot: &Members) -> Result<Vec<String>, Failure> {
-    let members = shoot.clone();
-    let layout = with_store(&library.engine, move |store| Layout::read(store, &members)).await?;
-    let mut trees = Vec::from_iter(layout.trees.into_iter().map(|(history, tree)| (history.folder, tree)));
-    // The journal lags behind this computer's own records.
-    for folder in Folder::all(library) {
-        let members = shoot.clone();
-        let tree = folder.with(move |folder| part_in(folder, &members)).await?;
-        trees.push((history_path(&folder.path), tree));
-    }
-    Ok(unrelated(&trees))
-}
-
-/// One job folder for each group of `trees` that shares no photo with the others, if there are several groups. Each tree comes with
-/// the path of its protected folder.
-fn unrelated(trees: &[(Vec<u8>, Tree)]) -> Vec<String> {
-    let mut groups: Vec<(Option<String>, BTreeSet<Hash>)> = Vec::new();
-    for (top, tree) in trees {
-        let photos = || files(tree).filter(|(key, _)| is_frame(path_of(key)));
-        let at_home = photos().find(|(_, file)| file.presence != Presence::Removed && !file.is_guest);
-        let mut folder = at_home.map(|(key, file)| text(&join(top, job_folder(path_of(key), file))));
-        let mut hashes = BTreeSet::from_iter(photos().map(|(_, file)| file.hash));
-        let related = Vec::from_iter(groups.extract_if(.., |(_, other)| !other.is_disjoint(&hashes)));
-        for (other_folder, other_hashes) in related {
-            folder = other_folder.or(folder);
-            hashes.extend(other_hashes);
-        }
-        groups.push((folder, hashes));
-    }
-    let folders = Vec::from_iter(groups.into_iter().filter_map(|(folder, _)| folder));
-    if folders.len() > 1 { folders } else { Vec::new() }
 }
 
 /// Returns the files in `tree` that lie in another job's folder. `tree` is one shoot's part of a folder of jobs, and `names` are
@@ -169,6 +128,7 @@ pub(crate) fn is_year_or_month(folder: &[u8]) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use safelight_proto::id::Hash;
     use safelight_proto::journal::Item;
 
     use super::*;
@@ -208,20 +168,6 @@ mod tests {
         let found = in_other_jobs(&tree, &["Smith".to_owned()].into());
         let paths: Vec<_> = found.iter().map(|guest| String::from_utf8_lossy(&guest.path)).collect();
         assert_eq!(paths, ["Clients/Jones/5.NEF", "Clients/Jones/6.NEF"]);
-    }
-
-    #[test]
-    fn folders_are_one_job_only_if_photos_connect_them() {
-        let part = |top: &str, names: &[&str], presence| {
-            let record = |name: &&str| (format!("Smith/{name}").into_bytes(), file(name, false, presence));
-            (top.as_bytes().to_vec(), Tree::from_iter(names.iter().map(record)))
-        };
-        let red = part("/Red", &["1.NEF", "default.xmp"], Presence::There);
-        let blue = part("/Blue", &["2.NEF", "default.xmp"], Presence::There);
-        assert_eq!(unrelated(&[red.clone(), blue.clone()]), ["/Red/Smith", "/Blue/Smith"]);
-        let former_home = part("/Pictures", &["1.NEF", "2.NEF"], Presence::Removed);
-        assert!(unrelated(&[red.clone(), blue, former_home]).is_empty());
-        assert!(unrelated(&[red, part("/Culled", &["3.NEF"], Presence::Removed)]).is_empty());
     }
 
     #[test]
