@@ -247,8 +247,6 @@ pub struct Shared {
     pub(crate) wake: Notify,
     /// Counts the requests for a whole scan.
     pub(crate) asked: AtomicU64,
-    /// The last of those that a scan has answered.
-    pub(crate) scanned: watch::Sender<u64>,
     /// The last of those after which nothing was left to settle.
     pub(crate) caught_up: watch::Sender<u64>,
 }

@@ -92,13 +92,14 @@ impl Worker for MemoryTrim {
     }
 }
 
-/// Has the folders scanned whose changes the system does not report, and waits until their new files are counted.
+/// Has the folders scanned whose changes the system does not report, and waits until their new files have settled and are read.
+/// Another studio may have stored them already, and then they do not count.
 pub async fn scan_polled_folders(library: &Arc<Library>) {
     let mut folders = Folder::all(library);
     folders.retain(|folder| folder.is_here() && folder.shared.is_polled.load(Ordering::Relaxed));
     let requests = Vec::from_iter(folders.iter().map(|folder| folder.shared.rescan()));
     for (folder, request) in folders.iter().zip(requests) {
         // This cannot fail, since the folder keeps the sender.
-        let _ = folder.shared.scanned.subscribe().wait_for(|last| *last >= request).await;
+        let _ = folder.shared.caught_up.subscribe().wait_for(|last| *last >= request).await;
     }
 }

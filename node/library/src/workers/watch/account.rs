@@ -204,7 +204,10 @@ impl Watcher {
             library.backlog.gaps(&inlet),
             notice!("nothing new in this folder is backed up: {}", why).coded(STUCK),
         );
-        gaps.retain(|_, gap| gap.reason.code() != UNSCANNED);
+        // Work that left early has the same path. The owner's choice to leave that out must not hide this trouble.
+        gaps.retain(|_, gap| {
+            gap.reason.code() != UNSCANNED && !(gap.is_left_out && gap.reason.code() == UNPLUGGED)
+        });
         gaps.entry(self.folder.path.display().to_string())
             .and_modify(|gap| gap.is_under_way = false)
             .or_insert(file_gap(reason, self.shoot()));

@@ -180,29 +180,12 @@ impl Watcher {
             gaps.retain(|_, gap| gap.reason != reason);
         }
         self.hints.take();
-        let has_new_work = self.hints.take_writes() || files > 0;
-        let earlier = gaps.extract_if(.., |at, gap| *at == path && request_of(gap).is_some()).next();
-        // A scan of another drive with its name would clear the gaps of single files.
-        let has_gaps = gaps.values().any(|gap| !gap.is_left_out && gap.reason.code() != ONLY_HERE);
-        let earlier_files =
-            earlier.iter().filter(|(_, gap)| !gap.is_left_out).map(|(_, gap)| gap.files).sum();
-        let is_answered =
-            |gap: &Gap| request_of(gap).is_some_and(|request| coverage.completed.contains(&request));
-        let is_stored = !has_gaps
-            && earlier.as_ref().is_some_and(|(_, gap)| is_answered(gap))
-            && self.folder.with(Folder::has_samples_stored_elsewhere).await.unwrap_or(false);
-        // New work needs a new request: the earlier one may have been completed before it was saved.
-        gaps.extend(earlier.filter(|_| !is_stored && !has_new_work));
-        let was_widened = self.folder.shared.was_widened.swap(false, Ordering::Relaxed);
+        let new_files = files.max(self.hints.take_writes().into());
         let left_early = if is_share { SHARE_LEFT_EARLY } else { DRIVE_LEFT_EARLY };
-        let why = (has_new_work || has_gaps).then_some(left_early);
-        if let Some(why) =
-            why.or(state.is_outdated.then_some(WAS_RESTORED)).or(was_widened.then_some(WAS_EXCLUDED))
-        {
-            ask_for_drive(&mut gaps, &path, why, files.max(earlier_files).max(1), self.shoot());
-        }
-        if let Some(gap) = gaps.get_mut(&path).filter(|gap| request_of(gap).is_some()) {
-            gap.is_under_way = coverage.is_live && !has_gaps && !is_answered(gap);
+        self.account_for_unstored(&mut gaps, left_early, new_files, coverage).await;
+        let was_widened = self.folder.shared.was_widened.swap(false, Ordering::Relaxed);
+        if let Some(why) = state.is_outdated.then_some(WAS_RESTORED).or(was_widened.then_some(WAS_EXCLUDED)) {
+            ask_for_drive(&mut gaps, &path, why, 1, self.shoot());
         }
         if !is_identified {
             let reason = Notice::from(HAS_NO_ID).coded(UNIDENTIFIED);
@@ -216,20 +199,47 @@ impl Watcher {
         if state.is_outdated {
             self.clear_outdated().await;
         }
-        let idle_studio = coverage
-            .mounted_on
-            .as_ref()
-            .filter(|_| !coverage.is_live && !library.backlog.is_open(&self.folder.inlet()));
-        let unwatched = idle_studio.map(|studio| unwatched_share(&path, studio));
+        let note = match &coverage.mounted_on {
+            Some(_) if coverage.is_live || library.backlog.is_open(&self.folder.inlet()) => None,
+            Some(studio) => Some(unwatched_share(&path, studio)),
+            None => reminder(&path, seen_ms),
+        };
         let course = WatchState {
             unplugged_since_ms: Some(seen_ms),
             missing: last.missing,
-            notes: Vec::from_iter(
-                unwatched.or_else(|| reminder(&path, seen_ms).filter(|_| !coverage.is_live)),
-            ),
+            notes: Vec::from_iter(note),
             ..WatchState::default()
         };
         library.watches.note(self.subject.clone(), course);
+    }
+
+    /// Raises, keeps or ends the gap that stands for the work which left with the folder. `new_files` have left since the last call.
+    async fn account_for_unstored(
+        &self,
+        gaps: &mut Gaps,
+        why: &'static str,
+        new_files: u64,
+        coverage: &Coverage,
+    ) {
+        let path = self.folder.path.display().to_string();
+        let earlier = gaps.extract_if(.., |at, gap| *at == path && request_of(gap).is_some()).next();
+        let earlier_files =
+            earlier.iter().filter(|(_, gap)| !gap.is_left_out).map(|(_, gap)| gap.files).sum();
+        // A scan of another drive with its name would clear the gaps of single files.
+        let has_gaps = gaps.values().any(|gap| !gap.is_left_out && gap.reason.code() != ONLY_HERE);
+        let is_answered =
+            |gap: &Gap| request_of(gap).is_some_and(|request| coverage.completed.contains(&request));
+        let is_stored = !has_gaps
+            && earlier.as_ref().is_some_and(|(_, gap)| is_answered(gap))
+            && self.folder.with(Folder::has_samples_stored_elsewhere).await.unwrap_or(false);
+        // New work needs a new request: the earlier one may have been completed before it was saved.
+        gaps.extend(earlier.filter(|_| !is_stored && new_files == 0));
+        if new_files > 0 || has_gaps {
+            ask_for_drive(gaps, &path, why, new_files.max(earlier_files).max(1), self.shoot());
+        }
+        if let Some(gap) = gaps.get_mut(&path).filter(|gap| request_of(gap).is_some()) {
+            gap.is_under_way = coverage.is_live && !has_gaps && !is_answered(gap);
+        }
     }
 
     /// The files that were last seen in the folder and are deleted from the library. A delete or an undelete changes them while the

@@ -168,7 +168,6 @@ pub async fn keep(folder: Folder, subject: WatchTarget, watched: Option<WatchedF
         let listing_began = Instant::now();
         misplaced::report(&watcher.folder).await;
         let cost = cost + listing_began.elapsed();
-        shared.scanned.send_replace(asked);
         if !watcher.waits {
             shared.caught_up.send_replace(asked);
         }

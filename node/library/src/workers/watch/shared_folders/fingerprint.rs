@@ -68,7 +68,7 @@ fn on_share(studio: NodeId, path: &[u8]) -> Hash {
 
 /// Records which folders of other studios are the same as `folder`, if that is on a share.
 ///
-/// A match is dropped only while the share `is_mounted`. Without it the records here go stale, as the others rename and cull.
+/// A match is dropped only while the share `is_mounted` and the folder has files. Without the share the records here go stale, as the others rename and cull.
 pub fn match_on_share(folder: &Folder, is_mounted: bool) -> Result<(), Failure> {
     let state = folder.state()?;
     if !state.place.is_some_and(|place| place.is_share) {
@@ -78,7 +78,8 @@ pub fn match_on_share(folder: &Folder, is_mounted: bool) -> Result<(), Failure> 
     let me = folder.library.engine.me;
     let sample = folder.probes()?;
     let paths = Vec::from_iter(sample.keys().cloned());
-    let mut same = if is_mounted { BTreeSet::new() } else { state.same_on_share.clone() };
+    let mut same =
+        if is_mounted && !sample.is_empty() { BTreeSet::new() } else { state.same_on_share.clone() };
     for history in store.histories(|history| history.studio != me && history.subject.is_folder(), 0)? {
         if has_most_of(&store.items(history.id, &paths)?, &sample) {
             same.insert(on_share(history.studio, &history.folder).0);
