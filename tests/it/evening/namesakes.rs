@@ -32,15 +32,25 @@ fn deleting_a_shoot_does_not_take_a_second_client_of_its_name_unasked() {
 
 #[test]
 fn deleting_a_shoot_does_not_take_last_years_card_of_its_name_unasked() {
-    let cluster = Cluster::easily_safe();
-    cluster.ask("studio", &words!["config", "working.folder", cluster.place("Pictures")]).done();
-    for days_ago in [500, 1] {
-        let card = cluster.place(&format!("card {days_ago}"));
-        let name = format!("DCIM/100CANON/{days_ago}.CR3");
-        one(&card, &name, days_ago, 100_000);
-        let taken = SystemTime::now() - Duration::from_secs(days_ago * 86_400);
-        open_to_change_metadata(&card.join(name)).and_then(|photo| photo.set_modified(taken)).expect("dated");
-        cluster.ingest("studio", &card, "Smith");
+    for old_card_has_working_copy in [true, false] {
+        let cluster = Cluster::easily_safe();
+        let choose_folder =
+            || cluster.ask("studio", &words!["config", "working.folder", cluster.place("Pictures")]).done();
+        if old_card_has_working_copy {
+            choose_folder();
+        }
+        take_in_smith(&cluster, 500);
+        choose_folder();
+        take_in_smith(&cluster, 1);
+        cluster.ask("studio", &words!["delete", "Smith", "--with-copies"]).refused(&["more than one job"]);
     }
-    cluster.ask("studio", &words!["delete", "Smith", "--with-copies"]).refused(&["more than one job"]);
+}
+
+fn take_in_smith(cluster: &Cluster, days_ago: u64) {
+    let card = cluster.place(&format!("card {days_ago}"));
+    let name = format!("DCIM/100CANON/{days_ago}.CR3");
+    one(&card, &name, days_ago, 100_000);
+    let taken = SystemTime::now() - Duration::from_secs(days_ago * 86_400);
+    open_to_change_metadata(&card.join(name)).and_then(|photo| photo.set_modified(taken)).expect("dated");
+    cluster.ingest("studio", &card, "Smith");
 }

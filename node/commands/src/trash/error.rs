@@ -20,7 +20,7 @@ pub enum TrashError {
     #[error("these files are in the folder of another job: {folders}; nothing was deleted")]
     InOtherJob { folders: String },
     #[error(
-        "{shoot} may be more than one job, because its folders have no photo in common: {folders}; nothing was deleted"
+        "{shoot} may be more than one job, because these have no photo in common: {folders}; nothing was deleted"
     )]
     SeveralJobs { shoot: String, folders: String },
 }

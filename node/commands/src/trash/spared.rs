@@ -24,7 +24,8 @@ pub(super) async fn guests(
     shoot: &ShootView,
     is_whole_shoot: bool,
 ) -> Result<Vec<Guest>, Failure> {
-    let members = Members::of(&app.engine, shoot, &Listing::of(&app.engine, shoot, Vec::new()).await?);
+    let listing = Listing::of(&app.engine, shoot, Vec::new()).await?;
+    let members = Members::of(&app.engine, shoot, &listing);
     let mut guests = Vec::new();
     for folder in Folder::all(&app.library) {
         // Photos may have been dragged a moment ago.
@@ -34,7 +35,8 @@ pub(super) async fn guests(
         guests.extend(guests_in(&folder, &members).await?);
     }
     if is_whole_shoot {
-        let folders = job_folders(&app.library, &members).await?;
+        let folders =
+            job_folders(&app.library, &members, &Vec::from_iter(listing.files(shown(shoot)))).await?;
         if folders.len() > 1 {
             return Err(TrashError::SeveralJobs { shoot: title(shoot), folders: sample(&folders) }.into());
         }

@@ -15,15 +15,19 @@ use crate::checkout::folder::Folder;
 use crate::checkout::origins::history_path;
 use crate::context::Library;
 use crate::layout::{Layout, Members};
+use crate::listing::Listed;
 use crate::store::with_store;
 
 /// A name template makes a folder for each day of a job. Folders whose first photos are within a week count as such days.
 const MAX_SPAN_NS: u64 = 7 * 86_400 * 1_000_000_000;
 
+/// Names the photos that were taken in without a working copy.
+const IN_NO_FOLDER: &str = "photos without a job folder";
+
 /// The photos of a shoot in one job folder.
 struct Part {
-    /// The path of the protected folder that it is in.
-    top: Vec<u8>,
+    /// The path of the protected folder that it is in. `None` for the photos that never lay in a folder of jobs.
+    top: Option<Vec<u8>>,
     /// `None` if all its photos were culled or moved away. They can still link other parts.
     shown: Option<String>,
     hashes: BTreeSet<Hash>,
@@ -32,18 +36,23 @@ struct Part {
 
 impl Part {
     fn is_same_job(&self, other: &Self) -> bool {
+        let lie_apart = self.top.as_ref().zip(other.top.as_ref()).is_some_and(|(one, other)| one != other);
         !self.hashes.is_disjoint(&other.hashes)
-            || self.top == other.top && self.first_ns.abs_diff(other.first_ns) <= MAX_SPAN_NS
+            || !lie_apart && self.first_ns.abs_diff(other.first_ns) <= MAX_SPAN_NS
     }
 }
 
 /// Returns one folder for each job in `shoot`, as far as photos and dates tell jobs apart.
-pub async fn job_folders(library: &Arc<Library>, shoot: &Members) -> Result<Vec<String>, Failure> {
+pub async fn job_folders(
+    library: &Arc<Library>,
+    shoot: &Members,
+    listed: &[Listed<'_>],
+) -> Result<Vec<String>, Failure> {
     let members = shoot.clone();
     let layout = with_store(&library.engine, move |store| Layout::read(store, &members)).await?;
     let mut all = Vec::new();
-    for (history, tree) in layout.trees {
-        all.extend(parts(&history.folder, &tree, &shoot.names));
+    for (history, tree) in &layout.trees {
+        all.extend(parts(&history.folder, tree, &shoot.names));
     }
     // The journal lags behind this computer's own records.
     for folder in Folder::all(library) {
@@ -51,6 +60,16 @@ pub async fn job_folders(library: &Arc<Library>, shoot: &Members) -> Result<Vec<
         let tree = folder.with(move |folder| part_in(folder, &members)).await?;
         all.extend(parts(&history_path(&folder.path), &tree, &shoot.names));
     }
+    let never_in_folder = listed.iter().filter(|file| is_frame(file.path) && !layout.has_had(file));
+    let mut loose = Vec::from_iter(never_in_folder.map(Listed::entry));
+    loose.retain(|entry| all.iter().all(|part| !part.hashes.contains(&entry.hash)));
+    let first_ns = loose.iter().filter_map(|entry| entry.modified_ns).min();
+    all.extend(first_ns.map(|first_ns| Part {
+        top: None,
+        shown: Some(IN_NO_FOLDER.into()),
+        hashes: BTreeSet::new(),
+        first_ns,
+    }));
     Ok(one_for_each_job(all))
 }
 
@@ -61,7 +80,7 @@ fn parts(top: &[u8], tree: &Tree, names: &BTreeSet<String>) -> Vec<Part> {
         let path = path_of(key);
         let job = ancestors(path).rev().find(|folder| names.iter().any(|name| is_named_after(folder, name)));
         let part = parts.entry(job).or_insert_with(|| Part {
-            top: top.to_vec(),
+            top: Some(top.to_vec()),
             shown: None,
             hashes: BTreeSet::new(),
             first_ns: i64::MAX,
@@ -92,7 +111,7 @@ mod tests {
 
     fn part(top: &str, photos: &[u8], day: i64) -> Part {
         Part {
-            top: top.into(),
+            top: Some(top.into()),
             shown: Some(format!("{top}, day {day}")),
             hashes: photos.iter().map(|photo| Hash::of(&[*photo])).collect(),
             first_ns: day * 86_400 * 1_000_000_000,
