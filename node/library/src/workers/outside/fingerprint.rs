@@ -15,6 +15,7 @@ use safelight_store::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 
 const MAX_READINGS: usize = 100_000;
+const MAX_UNCACHED_BYTES: u64 = 64 * 1024;
 /// Smaller pictures are icons, which many folders share.
 pub const MIN_PHOTO_BYTES: u64 = 256;
 /// An older file is not read if the library has one of its length.
@@ -28,6 +29,11 @@ impl Readings {
     /// `None` if the file is not read, such as one that is only in a cloud.
     pub fn of(&mut self, path: &Path, meta: &Metadata) -> Option<Reading> {
         let times = Times::at(path, meta);
+        // exFAT and many shares have no ctime, so only reading shows that a sidecar was edited with its date kept.
+        let lacks_ctime = [0, times.modified_ns].contains(&times.changed_ns);
+        if lacks_ctime && meta.len() <= MAX_UNCACHED_BYTES {
+            return read(path).ok();
+        }
         let key = (path.to_owned(), meta.len(), times.modified_ns, times.changed_ns);
         let reading = self.0.get(&key).copied().or_else(|| read(path).ok())?;
         if self.0.len() < MAX_READINGS {
