@@ -229,6 +229,28 @@ fn a_catalog_that_was_exported_with_its_job_counts() {
 }
 
 #[test]
+fn a_photo_that_was_moved_out_before_it_was_stored_is_found() {
+    let mut cluster = Cluster::easily_safe();
+    let point = cluster.place("media/Finished");
+    let Some(_drive) = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M") else { return };
+    let jobs = cluster.place("Jobs");
+    write(&jobs, "Okafor/1.jpg", b"a photo");
+    // The files of a locked package stay pending for as long as the test needs.
+    let pending = "Okafor/Main.lrcat-data/pick.jpg";
+    write(&jobs, "Okafor/Main.lrcat.lock", b"");
+    write(&jobs, pending, b"the best photo");
+    cluster.stop("studio");
+    let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    cluster
+        .until("studio", "it waits", |status| status["verdict"] == "safe" && status["shoots"][0].is_object());
+
+    write(&point, "Jobs/Picks/pick.jpg", b"the best photo");
+    fs::remove_file(jobs.join(pending)).expect("moved");
+    cluster.until("studio", "it is named", |status| named(status) == ["Picks"]);
+}
+
+#[test]
 fn a_job_counts_also_if_it_lies_loose_on_a_drive_or_in_the_home_folder() {
     let mut cluster = Cluster::easily_safe();
     let point = cluster.place("media/Client");

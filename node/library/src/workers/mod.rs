@@ -8,6 +8,7 @@ mod lists;
 mod outside;
 mod pack;
 mod publish;
+mod vanished;
 mod watch;
 
 pub use self::watch::restored;

@@ -34,6 +34,7 @@ use tokio::sync::watch;
 use self::fingerprint::Readings;
 use self::sample::Sample;
 use self::search::{Search, ShootNames, is_catalog};
+use super::vanished::VanishedPhotos;
 use super::watch::departed::report_outside_job;
 use crate::backlog::{Gaps, file_gap};
 use crate::camera_folders::made_by_cameras;
@@ -260,6 +261,7 @@ fn survey(
         takes_sample: *has_other_studio && !is_home,
         store,
         shoots,
+        vanished: VanishedPhotos::recent(store, wall_millis()),
         // A card's own verdict accounts for its camera folders. A photo drive can have those, too, so the rest is searched.
         covered: covered.iter().cloned().chain(recorded_tops(store)?).chain(made_by_cameras(top)).collect(),
         reported: gaps.keys().map(PathBuf::from).collect(),

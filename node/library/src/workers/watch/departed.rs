@@ -1,6 +1,6 @@
 //! Work that left a folder before it was stored, as when a job is moved to a photo drive right after an export.
 //!
-//! A single file that vanishes was culled. If its folder went with it, the work may be anywhere, so it stays a gap until a protected
+//! A single file that vanishes was culled, unless the search outside the folders finds it. If its folder went with it, the work may be anywhere, so it stays a gap until a protected
 //! folder has it, or the owner leaves it out.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +21,7 @@ use crate::backlog::{Backlog, Gaps, file_gap};
 use crate::checkout::drive::Drive;
 use crate::checkout::folder::Folder;
 use crate::context::Library;
+use crate::workers::vanished::remember_vanished;
 
 /// Begins the name of each departure's inlet.
 const PREFIX: &str = "departed ";
@@ -47,6 +48,7 @@ impl Watcher {
         let at = drive.clone();
         let moved = self.moved_within(scan);
         let departures = self.folder.with(move |folder| {
+            remember_vanished(folder.store(), &vanished, wall_millis())?;
             let mut departures = by_gone_folder(&at, vanished);
             // Such a folder was renamed, so its other files were culled.
             departures.retain(|top, _| !moved.iter().any(|path| is_within(path, top)));
@@ -84,12 +86,14 @@ impl Watcher {
         work.into_iter().map(sample).collect()
     }
 
-    /// Persists one pending file of each subfolder, so that a departure is also noticed if it happens while Safelight is off.
+    /// Persists the pending files, or one of each subfolder if they are many, so that a departure is also noticed if it happens while
+    /// Safelight is off.
     pub async fn keep_samples(&self, drive: &Drive) {
         // Files are stored in the order of their paths, so the last one of a subfolder stays pending longest.
         let work = self.unstored_work(drive, |_| true);
         let by_folder = BTreeMap::from_iter(work.iter().map(|sample| (parent(&sample.path), sample)));
-        let samples = Vec::from_iter(by_folder.into_values().rev().take(MAX_DEPARTURES).cloned());
+        let one_of_each = Vec::from_iter(by_folder.into_values().rev().take(MAX_DEPARTURES).cloned());
+        let samples = if work.len() <= MAX_DEPARTURES { work } else { one_of_each };
         let written = self.folder.with(move |folder| {
             let before = folder.state()?.pending_samples;
             if before.iter().map(|sample| &sample.path).ne(samples.iter().map(|sample| &sample.path)) {
@@ -161,25 +165,37 @@ impl Watcher {
     }
 }
 
-impl Folder {
-    /// Whether another studio has recorded each sample of the files that were pending here, or a later save of it. Its scan alone
-    /// does not prove that, because their job may have been moved away first. Blocks.
-    pub(super) fn has_samples_stored_elsewhere(&self) -> Result<bool, Failure> {
-        let me = self.library.engine.me;
-        let histories =
-            self.store().histories(|history| history.studio != me && history.subject.is_folder(), 0)?;
-        for sample in self.state()?.pending_samples {
-            let earliest_ns = sample.modified_ns.saturating_sub(TIME_TOLERANCE_NS);
-            let is_as_recent = |item: &Item| item.file().is_some_and(|file| file.modified_ns >= earliest_ns);
-            let mut is_stored = false;
-            for history in &histories {
-                is_stored |= self.store().has_ever_had(history.id, &sample.path, is_as_recent)?;
+impl Watcher {
+    /// Whether another studio has recorded each file that was pending here, or a later save of it. Its scan alone does not prove
+    /// that, because some may have been moved away first. After a restart only the persisted samples are known.
+    pub async fn is_stored_elsewhere(&self) -> Result<bool, Failure> {
+        let pending = self.settling.0.iter().filter(|(path, _)| is_work(path));
+        let seen =
+            pending.filter_map(|(path, pending)| Some((path, pending.stat.filter(|stat| stat.bytes > 0)?)));
+        let mut files = Vec::from_iter(seen.map(|(path, stat)| (path.clone(), stat.modified_ns)));
+        let check = move |folder: &Folder| {
+            let me = folder.library.engine.me;
+            let store = folder.store();
+            let histories =
+                store.histories(|history| history.studio != me && history.subject.is_folder(), 0)?;
+            files.extend(
+                folder.state()?.pending_samples.into_iter().map(|sample| (sample.path, sample.modified_ns)),
+            );
+            for (path, modified_ns) in files {
+                let earliest_ns = modified_ns.saturating_sub(TIME_TOLERANCE_NS);
+                let is_as_recent =
+                    |item: &Item| item.file().is_some_and(|file| file.modified_ns >= earliest_ns);
+                let mut is_stored = false;
+                for history in &histories {
+                    is_stored |= store.has_ever_had(history.id, &path, is_as_recent)?;
+                }
+                if !is_stored {
+                    return Ok(false);
+                }
             }
-            if !is_stored {
-                return Ok(false);
-            }
-        }
-        Ok(true)
+            Ok(true)
+        };
+        self.folder.with(check).await
     }
 }
 

@@ -231,7 +231,7 @@ impl Watcher {
             |gap: &Gap| request_of(gap).is_some_and(|request| coverage.completed.contains(&request));
         let is_stored = !has_gaps
             && earlier.as_ref().is_some_and(|(_, gap)| is_answered(gap))
-            && self.folder.with(Folder::has_samples_stored_elsewhere).await.unwrap_or(false);
+            && self.is_stored_elsewhere().await.unwrap_or(false);
         // New work needs a new request: the earlier one may have been completed before it was saved.
         gaps.extend(earlier.filter(|_| !is_stored && new_files == 0));
         if new_files > 0 || has_gaps {

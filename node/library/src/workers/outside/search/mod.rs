@@ -28,6 +28,7 @@ use super::fingerprint::{
     Fingerprint, MIN_PHOTO_BYTES, RECENT, Reading, Readings, age, is_picture, is_picture_or_sidecar,
 };
 use super::sample::{Sample, Sampler};
+use crate::workers::vanished::VanishedPhotos;
 use crate::workers::watch::departed::MAX_SAMPLES;
 
 const MAX_FOLDERS: usize = 4096;
@@ -81,6 +82,7 @@ fn words(name: &str) -> Vec<String> {
 pub struct Search<'a> {
     pub store: &'a Store,
     pub shoots: &'a ShootNames,
+    pub vanished: VanishedPhotos,
     /// Folders that are not searched.
     pub covered: BTreeSet<PathBuf>,
     /// The jobs that had new work at the last search. They are compared in full, however old that work is by now.
@@ -200,7 +202,7 @@ impl Run<'_> {
     /// A folder with the name of a shoot needs any photo, in it or a level below: keywords may have changed them all. One that only
     /// mentions a shoot needs one of the library's photos. Any other needs a majority, so that a folder of downloads is no job.
     fn is_job(&mut self, folder: &Path, listing: &Listing) -> Result<bool, StoreError> {
-        if self.search.reported.contains(folder) {
+        if self.search.reported.contains(folder) || self.has_vanished_photos(&listing.files) {
             return Ok(true);
         }
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
@@ -217,6 +219,14 @@ impl Run<'_> {
             }
         }
         Ok(false)
+    }
+
+    /// Once the library has such a photo after all, it says nothing about its folder.
+    fn has_vanished_photos(&mut self, files: &[PathBuf]) -> bool {
+        let search = self.search;
+        files.iter().filter(|path| search.vanished.include(path)).any(|path| {
+            path.symlink_metadata().is_ok_and(|meta| matches!(self.is_known(path, &meta), Ok(Some(false))))
+        })
     }
 
     fn has_known_photos(&mut self, files: &[PathBuf], is_one_enough: bool) -> Result<bool, StoreError> {
