@@ -230,11 +230,12 @@ fn work_that_left_on_a_drive_counts_until_another_studio_has_stored_it() {
     cluster.until("studio", "it has answered", |_| {
         cluster.said("studio").contains("scanned for another studio")
     });
-    assert!(cluster.ask("studio", &words!["files", "Adams"]).out.contains("Main.lrcat"));
     drop(drive);
     cluster.stop("studio");
     cluster.start("studio");
     cluster.start("laptop");
     cluster.introduce("studio", "laptop");
     until_safe(&cluster, "laptop");
+    let listed = cluster.ask("laptop", &words!["files", "Adams"]);
+    assert!(listed.out.contains("Main.lrcat"), "{listed:#?}");
 }
