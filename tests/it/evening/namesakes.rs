@@ -5,9 +5,9 @@ use std::time::{Duration, SystemTime};
 use safelight_platform::fs::file::open_to_change_metadata;
 
 use super::protect;
-use crate::support::Cluster;
 use crate::support::folders::until_files;
 use crate::support::photos::one;
+use crate::support::{Cluster, eventually, fs};
 use crate::words;
 
 #[test]
@@ -44,6 +44,33 @@ fn deleting_a_shoot_does_not_take_last_years_card_of_its_name_unasked() {
         take_in_smith(&cluster, 1);
         cluster.ask("studio", &words!["delete", "Smith", "--with-copies"]).refused(&["more than one job"]);
     }
+}
+
+#[test]
+fn a_renamed_job_that_became_two_shoots_is_not_deleted_as_a_spare() {
+    let mut cluster = Cluster::easily_safe();
+    let jobs = cluster.place("Jobs");
+    protect(&cluster, &jobs);
+    fs::rename(jobs.join("Adams"), jobs.join("Clark")).expect("renamed");
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    cluster.ask("laptop", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    until_files(&cluster, "Clark", 3);
+    cluster.until("studio", "both have recorded it", |status| {
+        cluster.ask("studio", &words!["history"]).done()["folders"][1].is_object()
+            && status["verdict"] == "safe"
+    });
+    // The check goes by the journal, which has to have the studio's record of the new name.
+    eventually(|| {
+        let listed =
+            cluster.ask("studio", &words!["restore", "--folder", jobs, "--to", cluster.place("back")]);
+        cluster.place("back/Clark").exists().then_some(()).ok_or(listed.err)
+    });
+
+    cluster
+        .ask("studio", &words!["delete", "Adams", "--with-copies"])
+        .refused(&["also backed up as another shoot"]);
+    assert!(jobs.join("Clark/1.CR3").exists());
 }
 
 fn take_in_smith(cluster: &Cluster, days_ago: u64) {

@@ -23,6 +23,10 @@ pub enum TrashError {
         "{shoot} may be more than one job, because these have no photo in common: {folders}; nothing was deleted"
     )]
     SeveralJobs { shoot: String, folders: String },
+    #[error(
+        "the photos of {shoot} are in {folders}, which is also backed up as another shoot; nothing was deleted"
+    )]
+    TwoShoots { shoot: String, folders: String },
 }
 
 impl Explain for TrashError {
@@ -36,6 +40,7 @@ impl Explain for TrashError {
                 "split off the photos that you want to keep, or {}",
                 terminal("add '*' after the shoot's name to delete all of them", "select the photos to delete")
             ),
+            Self::TwoShoots { .. } => "merge the two shoots, because each may have work that the other lacks".into(),
             Self::NothingDeleted { .. } => Step::Trash.into(),
             Self::NeedsRestart => "restart Safelight, and try again".into(),
             Self::Erased { .. } => "if you still have the card or another copy, take it in again".into(),

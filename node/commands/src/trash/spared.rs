@@ -8,7 +8,7 @@ use safelight_folders::tree::parent;
 use safelight_library::checkout::account::text;
 use safelight_library::checkout::folder::Folder;
 use safelight_library::folders::namesakes::job_folders;
-use safelight_library::folders::other_jobs::{Guest, guests_elsewhere, guests_in};
+use safelight_library::folders::other_jobs::{Guest, folders_of_two_shoots, guests_elsewhere, guests_in};
 use safelight_library::layout::Members;
 use safelight_library::listing::{Listing, shown};
 use safelight_library::shoots::{ShootView, title};
@@ -39,6 +39,10 @@ pub(super) async fn guests(
             job_folders(&app.library, &members, &Vec::from_iter(listing.files(shown(shoot)))).await?;
         if folders.len() > 1 {
             return Err(TrashError::SeveralJobs { shoot: title(shoot), folders: sample(&folders) }.into());
+        }
+        let shared = Vec::from_iter(folders_of_two_shoots(&app.library, &members).await?);
+        if !shared.is_empty() {
+            return Err(TrashError::TwoShoots { shoot: title(shoot), folders: sample(&shared) }.into());
         }
         guests.extend(guests_elsewhere(&app.library, &members).await?);
     }

@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 
 use safelight_common::Failure;
 use safelight_folders::names::caseless;
-use safelight_folders::tree::{Tree, ancestors, files, last_name, parent, path_of};
+use safelight_folders::tree::{Tree, ancestors, file_at, files, is_frame, last_name, parent, path_of};
 use safelight_proto::journal::{FileItem, Presence};
+use safelight_store::Store;
 
+use crate::checkout::account::text;
 use crate::checkout::folder::Folder;
 use crate::context::Library;
 use crate::layout::{Layout, Members};
@@ -47,6 +49,30 @@ pub async fn guests_elsewhere(library: &Library, shoot: &Members) -> Result<Vec<
         let trees =
             Layout::read(store, &shoot)?.trees.into_iter().filter(|(history, _)| history.studio != me);
         Ok(trees.flat_map(|(_, tree)| in_other_jobs(&tree, &shoot.names)).collect())
+    };
+    with_store(&library.engine, find).await
+}
+
+/// Returns the folders of `shoot` that another studio has recorded as a different shoot. That happens if a job on a drive or share
+/// of both was renamed before the second one saw it. The owner takes one of the shoots for a spare, but each may have work of its own.
+pub async fn folders_of_two_shoots(library: &Library, shoot: &Members) -> Result<BTreeSet<String>, Failure> {
+    let shoot = shoot.clone();
+    let find = move |store: &Store| {
+        let histories = store.histories(|history| history.has_jobs, 0)?;
+        let mut folders = BTreeSet::new();
+        for (own, tree) in Layout::read(store, &shoot)?.trees {
+            let photos = files(&tree).filter(|(key, file)| is_frame(key) && file.presence == Presence::There);
+            let paths = Vec::from_iter(photos.map(|(key, _)| key.clone()));
+            for other in histories.iter().filter(|other| other.studio != own.studio) {
+                for (path, file) in files(&store.items(other.id, &paths)?) {
+                    let is_same = file_at(&tree, path).is_some_and(|ours| ours.hash == file.hash);
+                    if is_same && file.presence == Presence::There && !shoot.has(file) {
+                        folders.insert(text(parent(path)));
+                    }
+                }
+            }
+        }
+        Ok(folders)
     };
     with_store(&library.engine, find).await
 }
