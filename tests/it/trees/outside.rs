@@ -1,6 +1,6 @@
 //! A job that has left the protected folders is not safe once it has new work.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use safelight_common::QUICK_VARIABLE;
 use serde_json::Value;
@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::Plugged;
 use crate::places::run_comparing;
 use crate::support::photos::write;
+use crate::support::process::Job;
 use crate::support::{Cluster, fs};
 use crate::words;
 
@@ -17,11 +18,25 @@ fn named(status: &Value) -> Vec<&str> {
     outside.filter_map(|gap| gap["path"].as_str()?.rsplit("Finished/Jobs/").next()).collect()
 }
 
+/// Mounts a drive that is not protected, and returns its mount point.
+fn photo_drive(cluster: &Cluster) -> Option<(PathBuf, Plugged)> {
+    let point = cluster.place("media/Finished");
+    let drive = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M")?;
+    Some((point, drive))
+}
+
+/// Restarts the studio so that it searches real drives, and protects `folder`.
+fn protect_with_search(cluster: &mut Cluster, folder: &Path) -> Job {
+    cluster.stop("studio");
+    let studio = run_comparing(cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
+    cluster.ask("studio", &words!["watch", "add", folder, "--shoot-per-folder"]).done();
+    studio
+}
+
 #[test]
 fn a_job_on_an_unprotected_drive_counts_from_its_first_edit_until_it_is_protected() {
     let mut cluster = Cluster::easily_safe();
-    let point = cluster.place("media/Finished");
-    let Some(drive) = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M") else { return };
+    let Some((point, drive)) = photo_drive(&cluster) else { return };
     cluster.stop("studio");
     let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
     let jobs = cluster.place("Jobs");
@@ -154,8 +169,7 @@ fn a_named_job_counts_on_when_it_is_moved_out_of_sight_until_a_protected_folder_
 #[test]
 fn a_renamed_job_with_nested_photos_is_noticed_and_protected_as_a_whole() {
     let mut cluster = Cluster::easily_safe();
-    let point = cluster.place("media/Finished");
-    let Some(_drive) = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M") else { return };
+    let Some((point, _drive)) = photo_drive(&cluster) else { return };
     let jobs = cluster.place("Jobs");
     let photo = "a photo of the wedding".repeat(40).into_bytes();
     write(&jobs, "Okafor/1.jpg", &photo);
@@ -164,9 +178,7 @@ fn a_renamed_job_with_nested_photos_is_noticed_and_protected_as_a_whole() {
     write(&point, "Jobs/Lake/RAW/Camera A/1.jpg", &photo);
     write(&point, "Jobs/Lake/RAW/Camera A/1.xmp", b"5 stars");
     write(&point, "Jobs/Lake/RAW/Camera B/1.jpg", &photo);
-    cluster.stop("studio");
-    let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
-    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    let _studio = protect_with_search(&mut cluster, &jobs);
 
     let status = cluster
         .until("studio", "both are named", |status| named(status) == ["Castle/Export", "Lake/RAW/Camera A"]);
@@ -177,31 +189,25 @@ fn a_renamed_job_with_nested_photos_is_noticed_and_protected_as_a_whole() {
 #[test]
 fn a_job_is_found_however_deep_it_lies() {
     let mut cluster = Cluster::easily_safe();
-    let point = cluster.place("media/Finished");
-    let Some(_drive) = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M") else { return };
+    let Some((point, _drive)) = photo_drive(&cluster) else { return };
     let jobs = cluster.place("Jobs");
     let photo = "a photo of the wedding".repeat(40).into_bytes();
     let deep = "Photos/Work/Weddings/2027/01/Okafor";
     write(&jobs, "Okafor/1.jpg", &photo);
     write(&point.join("Jobs").join(deep), "1.jpg", &photo);
     write(&point.join("Jobs").join(deep), "1.xmp", b"5 stars");
-    cluster.stop("studio");
-    let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
-    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    let _studio = protect_with_search(&mut cluster, &jobs);
     cluster.until("studio", "it is named", |status| named(status) == [deep]);
 }
 
 #[test]
 fn a_catalog_that_was_moved_out_counts_from_its_next_edit() {
     let mut cluster = Cluster::easily_safe();
-    let point = cluster.place("media/Finished");
-    let Some(_drive) = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M") else { return };
+    let Some((point, _drive)) = photo_drive(&cluster) else { return };
     let pictures = cluster.place("Pictures");
     write(&pictures, "Lightroom/Main.lrcat", b"Monday");
     write(&point, "Jobs/Of a colleague/Other.lrcat", b"never protected");
-    cluster.stop("studio");
-    let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
-    cluster.ask("studio", &words!["watch", "add", pictures, "--shoot-per-folder"]).done();
+    let _studio = protect_with_search(&mut cluster, &pictures);
     cluster
         .until("studio", "it is in", |status| status["verdict"] == "safe" && status["shoots"][0].is_object());
 
@@ -215,33 +221,27 @@ fn a_catalog_that_was_moved_out_counts_from_its_next_edit() {
 #[test]
 fn a_catalog_that_was_exported_with_its_job_counts() {
     let mut cluster = Cluster::easily_safe();
-    let point = cluster.place("media/Finished");
-    let Some(_drive) = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M") else { return };
+    let Some((point, _drive)) = photo_drive(&cluster) else { return };
     let jobs = cluster.place("Jobs");
     let photo = "a photo of the wedding".repeat(40).into_bytes();
     write(&jobs, "Okafor/1.jpg", &photo);
     write(&point, "Jobs/Travel/Okafor/1.jpg", &photo);
     write(&point, "Jobs/Travel/Travel.lrcat", b"edits on the road");
-    cluster.stop("studio");
-    let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
-    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    let _studio = protect_with_search(&mut cluster, &jobs);
     cluster.until("studio", "it is named", |status| named(status) == ["Travel/Travel.lrcat"]);
 }
 
 #[test]
 fn a_photo_that_was_moved_out_before_it_was_stored_is_found() {
     let mut cluster = Cluster::easily_safe();
-    let point = cluster.place("media/Finished");
-    let Some(_drive) = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M") else { return };
+    let Some((point, _drive)) = photo_drive(&cluster) else { return };
     let jobs = cluster.place("Jobs");
     write(&jobs, "Okafor/1.jpg", b"a photo");
     // The files of a locked package stay pending for as long as the test needs.
     let pending = "Okafor/Main.lrcat-data/pick.jpg";
     write(&jobs, "Okafor/Main.lrcat.lock", b"");
     write(&jobs, pending, b"the best photo");
-    cluster.stop("studio");
-    let _studio = run_comparing(&cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
-    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    let _studio = protect_with_search(&mut cluster, &jobs);
     cluster
         .until("studio", "it waits", |status| status["verdict"] == "safe" && status["shoots"][0].is_object());
 
