@@ -97,7 +97,7 @@ async fn report_now(library: &Library) -> Result<(), Failure> {
     let unscanned = library.backlog.unscanned_folders().min(backlog.under_way);
     backlog.files -= unscanned;
     backlog.under_way -= unscanned;
-    // They become overdue while this computer is off and cannot say so.
+    // Open catalogs count from now on, because this computer cannot report them as overdue while it is off.
     let open_catalogs = library.watches.open_catalog_files();
     backlog.files += open_catalogs;
     backlog.under_way += open_catalogs;

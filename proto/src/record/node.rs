@@ -45,14 +45,14 @@ pub struct NodeInfo {
     pub shared_folders: SharedFolders,
 }
 
-/// What a studio tells the others about folders that they may protect, too. A folder is named by a fingerprint.
+/// A studio's report on folders that other studios may also protect. Each folder is identified by a fingerprint.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SharedFolders {
-    /// Its folders on shares that it has mounted.
+    /// The studio's folders whose share is mounted.
     pub mounted: BTreeSet<u64>,
-    /// For the folders that left it with files that were not stored.
+    /// Scan requests for folders that were disconnected while they had unstored files.
     pub requested: BTreeSet<FolderScan>,
-    /// The requests of others after which it has stored all of the folder.
+    /// Other studios' requests for which this studio has scanned the folder and stored its files.
     pub completed: BTreeSet<FolderScan>,
 }
 

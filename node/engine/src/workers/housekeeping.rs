@@ -119,7 +119,7 @@ pub async fn publish_studio_report(engine: &Arc<Engine>, report: StudioReport) -
     publish_node_record(engine).await
 }
 
-/// What this studio last published about the folders that others may protect, too.
+/// Returns the shared-folder report that this studio last published.
 pub async fn shared_folders(engine: &Engine) -> Result<SharedFolders, Stopped> {
     let recorded =
         engine.core.ask(|node| Some(node.manifest().node(&node.id())?.shared_folders.clone())).await?;

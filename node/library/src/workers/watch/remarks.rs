@@ -108,7 +108,7 @@ pub fn reminder(path: &str, seen_ms: u64) -> Option<Notice> {
     })
 }
 
-/// For a folder whose share is mounted only on a `studio` that does not answer.
+/// Warns that a folder's share is mounted only on a `studio` that does not answer.
 pub fn unwatched_share(path: &str, studio: &str) -> Notice {
     notice!(
         "share-unwatched",

@@ -57,14 +57,14 @@ fn other_studios(node: &Node) -> Vec<Studio> {
     studios.collect()
 }
 
-/// What the other studios do for one folder of this studio.
+/// The other studios' mounts and completed scans of one of this studio's folders.
 #[derive(Default)]
 pub struct Coverage {
     /// A studio that last reported the folder's share as mounted. One that is connected is preferred.
     pub mounted_on: Option<String>,
-    /// That studio is connected.
+    /// Whether the studio in `mounted_on` is connected now.
     pub is_live: bool,
-    /// The scan requests that they have completed.
+    /// This studio's scan requests that another studio has completed.
     pub completed: BTreeSet<u64>,
 }
 
@@ -97,7 +97,7 @@ pub struct SharedFolderReport {
 enum Progress {
     /// A share may still answer from its cache, which lacks the other studio's last saves.
     WaitingSince(Instant),
-    /// With the number that [`Shared::rescan`](crate::watches::Shared::rescan) gave.
+    /// A whole scan is running. Holds the request number from [`Shared::rescan`](crate::watches::Shared::rescan).
     Scanning(u64),
 }
 
