@@ -1,11 +1,12 @@
 //! Files in watched, working and landing folders count in the verdict while the library does not have them.
 
 use std::path::PathBuf;
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use crate::notify::{secret, until_told, webhook};
 use crate::support::folders::{
-    chmod, edit_keeping_date, lose_the_drive, not_backed_up, run_unprivileged, tally, text, until_files,
+    chmod, edit_keeping_date, lose_the_drive, not_backed_up, open_catalog, run_unprivileged, tally, text,
+    until_files,
 };
 use crate::support::http::Http;
 use crate::support::photos::write;
@@ -76,19 +77,19 @@ fn unreadable_files_are_told_in_every_way_until_the_owner_leaves_them_out() {
 #[test]
 fn restless_locked_and_hidden_files_are_named() {
     let (cluster, [tether, job]) = studio();
-    for name in ["Open.lrcat.lock", "Open.lrcat", "Crashed.lrcat.lock", "Crashed.lrcat", "...yes/a.NEF"] {
+    open_catalog(&cluster, "studio", &cluster.place("work"), "Job/Open.lrcat");
+    for name in ["Crashed.lrcat.lock", "Crashed.lrcat", "...yes/a.NEF"] {
         write(&job, name, name.as_bytes());
     }
-    let (lock, yesterday) = (job.join("Crashed.lrcat.lock"), SystemTime::now() - Duration::from_secs(86_400));
-    fs::File::open(&lock).and_then(|lock| lock.set_modified(yesterday)).expect("dated");
+    let lock = job.join("Crashed.lrcat.lock");
     let status = cluster.until("studio", "all three are named", |status| {
         write(&tether, "stream.MOV", format!("{:?}", SystemTime::now()).as_bytes());
         not_backed_up(status) == ["Crashed.lrcat", "a.NEF", "stream.MOV"]
     });
     assert!(warns(&status, "Open.lrcat is open"), "{status}");
     fs::remove_file(lock).and_then(|()| fs::rename(job.join("...yes"), job.join("yes"))).expect("as advised");
-    until_files(&cluster, "Job", 3);
-    until_named(&cluster, &[]);
+    until_files(&cluster, "Job", 4);
+    cluster.until("studio", "only the open catalog waits", |status| not_backed_up(status).is_empty());
 }
 
 #[cfg(unix)]

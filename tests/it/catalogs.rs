@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use rusqlite::Connection;
 
 use crate::support::photos::write;
-use crate::support::{Cluster, column, eventually, tree, warns};
+use crate::support::{Cluster, column, eventually, tree};
 use crate::words;
 
 /// Names the catalog to the process that plays the editor.
@@ -107,12 +107,14 @@ fn every_kept_state_of_a_catalog_opens_whatever_its_writer_does() {
     until_kept(200);
     assert_eq!(tree(&work), crashed, "the logs are left for the editor");
 
+    let before =
+        column(&cluster.ask("studio", &words!["history"]).done()["folders"][0]["moments"], "time").remove(0);
     write(&work, "Main.lrcat.lock", b"");
     Connection::open(work.join("Main.lrcat"))
         .and_then(|database| database.execute_batch(ROWS))
         .expect("written");
-    cluster.until("studio", "its age is told", |status| {
-        warns(status, "is open") && warns(status, "has it as it was on")
+    eventually(|| {
+        (kept(&cluster, "Main.lrcat").first() == Some(&300)).then_some(()).ok_or("300 edits".to_owned())
     });
-    cluster.ask("studio", &words!["working", "restore", "--as-of", "0s ago"]).refused(&["is open"]);
+    cluster.ask("studio", &words!["working", "restore", "--as-of", before]).refused(&["is open"]);
 }

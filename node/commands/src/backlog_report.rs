@@ -97,10 +97,6 @@ async fn report_now(library: &Library) -> Result<(), Failure> {
     let unscanned = library.backlog.unscanned_folders().min(backlog.under_way);
     backlog.files -= unscanned;
     backlog.under_way -= unscanned;
-    // Open catalogs count from now on, because this computer cannot report them as overdue while it is off.
-    let open_catalogs = library.watches.open_catalog_files();
-    backlog.files += open_catalogs;
-    backlog.under_way += open_catalogs;
     if backlog != said.backlog && (backlog.files > 0 || unscanned == 0) {
         publish_studio_report(engine, StudioReport { backlog, ..said }).await?;
         // No peer acknowledges a record, so it only gets a moment to leave.

@@ -12,6 +12,7 @@ pub mod checkout;
 pub mod disk;
 pub mod exclude;
 pub mod history;
+pub mod later_saves;
 pub mod lineage;
 pub mod names;
 pub mod scan;

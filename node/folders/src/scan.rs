@@ -71,8 +71,8 @@ pub struct Scan {
     pub closed: BTreeMap<Path, Option<Arc<io::Error>>>,
     /// Files that lie there, and were deleted from the library.
     pub deleted: Vec<Path>,
-    /// Lightroom's open catalogs, with the dates of their locks.
-    pub locks: BTreeMap<Path, i64>,
+    /// The catalogs that Lightroom has open.
+    pub locks: BTreeSet<Path>,
     /// Caches and litter that came or went. That is no reason for a moment.
     pub litter: Edits,
     /// For every folder that was covered.
@@ -150,10 +150,8 @@ struct Part<'a> {
 
 impl Part<'_> {
     fn add(&mut self, path: Path, found: Found, scan: &mut Scan) {
-        if let Found::File(stat) = &found
-            && has_ending(&path, ".lrcat.lock")
-        {
-            scan.locks.insert(path[..path.len() - ".lock".len()].to_vec(), stat.modified_ns);
+        if matches!(found, Found::File(_)) && has_ending(&path, ".lrcat.lock") {
+            scan.locks.insert(path[..path.len() - ".lock".len()].to_vec());
         }
         let is_folder = matches!(found, Found::Folder(_));
         let inherited = if let Visit::LeftOut(rule) = self.visit { Some(rule) } else { None };
@@ -341,6 +339,11 @@ impl Scan {
 
     pub fn record(&self, path: &[u8]) -> Option<&FileItem> {
         file_at(&self.recorded, path)
+    }
+
+    /// The open Lightroom catalog that `path` is, or belongs to.
+    pub fn locked_catalog<'a>(&self, path: &'a [u8]) -> Option<&'a [u8]> {
+        package(path).filter(|catalog| self.locks.contains(*catalog))
     }
 
     /// The record of what lies at `path`, if that has not changed.

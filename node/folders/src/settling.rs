@@ -2,7 +2,7 @@
 //!
 //! It goes by what was seen here: the clock of whoever writes to a share may be wrong.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use safelight_core::files::split;
@@ -10,7 +10,7 @@ use safelight_proto::journal::FileItem;
 
 use crate::disk::{Found, Stat};
 use crate::scan::Scan;
-use crate::tree::{Path, package};
+use crate::tree::Path;
 
 /// Files that are read at a time: after a restart no more are read again.
 const AT_A_TIME: usize = 2000;
@@ -35,7 +35,7 @@ pub struct Reading {
 
 #[derive(Debug, Clone)]
 pub struct Pending {
-    /// Changes with every write.
+    /// Changes with every write, and when its catalog is opened or closed.
     pub mark: u64,
     /// `None` unless it is a file.
     pub stat: Option<Stat>,
@@ -58,7 +58,7 @@ impl Settling {
     pub fn observe(&mut self, scan: &Scan, now_ms: u64, settle_ms: u64) {
         let mut before = std::mem::take(&mut self.0);
         for path in &scan.changed {
-            let mark = mark(scan.found.get(path));
+            let mark = mark(scan, path);
             let mut pending = match before.remove(path) {
                 Some(same) if same.mark == mark => same,
                 other => Pending {
@@ -77,9 +77,12 @@ impl Settling {
         }
     }
 
-    /// The files to read now. A photo is not parted from its sidecars.
+    /// The files to read now. A photo is not parted from its sidecars, and an open catalog is read only while all of it is at rest.
     pub fn due(&self, scan: &Scan) -> Vec<Path> {
-        let (most, mut due) = (AT_A_TIME.max(self.0.len() / ROUNDS), Vec::<Path>::new());
+        let most = AT_A_TIME.max(self.0.len() / ROUNDS);
+        let unsettled = self.0.iter().filter(|(_, pending)| !pending.is_settled);
+        let busy_catalogs = BTreeSet::from_iter(unsettled.filter_map(|(path, _)| scan.locked_catalog(path)));
+        let mut due = Vec::<Path>::new();
         for (path, pending) in &self.0 {
             if due.len() >= most && due.last().is_some_and(|last| split(last).0 != split(path).0) {
                 break;
@@ -87,7 +90,7 @@ impl Settling {
             let is_ready = pending.is_settled && pending.reading.is_none() && !pending.has_failed;
             if is_ready
                 && scan.stat(path).is_some()
-                && package(path).is_none_or(|own| !scan.locks.contains_key(own))
+                && scan.locked_catalog(path).is_none_or(|catalog| !busy_catalogs.contains(catalog))
             {
                 due.push(path.clone());
             }
@@ -119,9 +122,12 @@ impl Settling {
     }
 }
 
-fn mark(found: Option<&Found>) -> u64 {
+fn mark(scan: &Scan, path: &[u8]) -> u64 {
     let mut hasher = DefaultHasher::new();
-    match found {
+    if let Some(catalog) = scan.locked_catalog(path) {
+        catalog.hash(&mut hasher);
+    }
+    match scan.found.get(path) {
         Some(Found::File(stat)) => stat.hash(&mut hasher),
         Some(Found::Folder(folder)) => folder.hash(&mut hasher),
         Some(Found::Link(target)) => target.hash(&mut hasher),

@@ -2,7 +2,8 @@
 //! only between two writes. SQLite never gets to see the editor's own files: it works on a copy.
 
 use std::fs::{self, File, Metadata};
-use std::io::{self, Read};
+use std::io::{self, Read, Seek, SeekFrom};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use rusqlite::{Connection, ErrorCode};
@@ -12,6 +13,8 @@ use safelight_platform::fs::times::{Times, set_modified};
 const MAGIC: &[u8; 16] = b"SQLite format 3\0";
 /// How the names of logs end. The index in `-shm` is made again from the log.
 const LOGS: [&str; 2] = ["-wal", "-journal"];
+/// SQLite locks these bytes of a database, which makes them unreadable on Windows. It never stores anything in their page.
+const LOCK_BYTES: Range<u64> = 1 << 30..(1 << 30) + 512;
 
 #[derive(Debug, thiserror::Error)]
 pub enum SnapshotError {
@@ -19,6 +22,10 @@ pub enum SnapshotError {
     Changed,
     #[error("this catalog is half written or damaged ({0}). Close its program, or let that repair it")]
     Unsound(String),
+    #[error(
+        "this catalog cannot be read while it is open, so close Lightroom. If that is not running, delete the .lock file beside the catalog"
+    )]
+    Unreadable,
     #[error("this catalog cannot be copied for its check: {0}")]
     Io(#[from] io::Error),
 }
@@ -78,10 +85,8 @@ pub fn snapshot(database: &Path, seen: Times, copy: &Path) -> Result<(), Snapsho
     let duplicate = |ending| {
         io::copy(&mut File::open(beside(database, ending))?, &mut File::create(beside(copy, ending))?)
     };
-    let copied = [""]
-        .into_iter()
-        .chain(logs(database).into_iter().map(|(ending, _)| ending))
-        .try_for_each(|ending| duplicate(ending).map(drop));
+    let copied = copy_around(database, copy, LOCK_BYTES)
+        .and_then(|()| logs(database).into_iter().try_for_each(|(ending, _)| duplicate(ending).map(drop)));
     let (original, logs) = (database.metadata()?, logs(database));
     if times(database, &original, &logs) != seen {
         return Err(SnapshotError::Changed);
@@ -97,6 +102,16 @@ pub fn snapshot(database: &Path, seen: Times, copy: &Path) -> Result<(), Snapsho
         logs.iter().filter_map(|(_, log)| log.modified().ok()).fold(original.modified()?, Ord::max);
     set_modified(&open_to_change_metadata(copy)?, modified)?;
     Ok(fs::set_permissions(copy, original.permissions())?)
+}
+
+/// Copies a file without reading the bytes in `hole`. They become zeros.
+fn copy_around(from: &Path, to: &Path, hole: Range<u64>) -> io::Result<()> {
+    let mut from = File::open(from)?;
+    let mut to = File::create(to)?;
+    io::copy(&mut (&from).take(hole.start), &mut to)?;
+    from.seek(SeekFrom::Start(hole.end))?;
+    to.seek(SeekFrom::Start(hole.end))?;
+    io::copy(&mut from, &mut to).map(drop)
 }
 
 /// Applies or rolls back the log, and gives the first thing that is wrong.
@@ -150,6 +165,17 @@ mod tests {
             assert_eq!(take(&path, "during").unwrap(), 300, "{mode}");
             editor.execute_batch("COMMIT").unwrap();
             assert_eq!(take(&path, "after").unwrap(), 600, "{mode}");
+        }
+    }
+
+    #[test]
+    fn a_copy_has_zeros_for_the_lock_bytes_and_keeps_its_length() {
+        let dir = tempfile::tempdir().unwrap();
+        let [from, to] = ["from", "to"].map(|name| dir.path().join(name));
+        for (original, copy) in [(&b"abcdef"[..], &b"ab\0\0ef"[..]), (b"ab", b"ab"), (b"a", b"a")] {
+            fs::write(&from, original).unwrap();
+            copy_around(&from, &to, 2..4).unwrap();
+            assert_eq!(fs::read(&to).unwrap(), copy);
         }
     }
 

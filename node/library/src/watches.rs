@@ -148,7 +148,7 @@ pub struct WatchState {
     pub missing: u64,
     /// Its files at the last look, but for those in the backlog.
     pub tally: FileTally,
-    /// The waiting files that are about to be stored. An open catalog is not among them: it waits until it is closed.
+    /// The waiting files, as of the last scan. They keep this computer catching up.
     pub new_files: u64,
     /// What people are told of: a catalog that is open, files that were set aside, a moment that was not written down.
     pub notes: Vec<Notice>,
@@ -238,6 +238,10 @@ pub struct Shared {
     pub(crate) held: Mutex<BTreeSet<Vec<u8>>>,
     /// The paths that are recorded as missing only because a checkout is writing them now.
     pub(crate) coming: Mutex<BTreeSet<Vec<u8>>>,
+    /// The missing files that were seen to leave in this run. Only these can have been moved to another folder.
+    pub(crate) seen_leaving: Mutex<BTreeSet<Vec<u8>>>,
+    /// The folder's `seen_ms` before that was last renewed. Files that are gone now were still there at about that time.
+    pub(crate) seen_before_ms: AtomicU64,
     /// The folders in it whose records have changed since the last scan.
     pub(crate) touched: Mutex<BTreeSet<Vec<u8>>>,
     /// Kept until the records change.
@@ -295,13 +299,6 @@ impl Watches {
     /// The [new files](WatchState::new_files) of the folders that are being scanned. Those of other folders are in the backlog.
     pub fn new_files(&self) -> u64 {
         self.courses.lock().values().filter(|course| course.is_scanned()).map(|course| course.new_files).sum()
-    }
-
-    /// The waiting files that are not among the new ones: catalogs that are open.
-    pub fn open_catalog_files(&self) -> u64 {
-        let courses = self.courses.lock();
-        let scanned = courses.values().filter(|course| course.is_scanned());
-        scanned.map(|course| course.tally.waiting.saturating_sub(course.new_files)).sum()
     }
 
     pub fn course(&self, subject: &WatchTarget) -> WatchState {

@@ -6,6 +6,7 @@ mod guests;
 mod ingest;
 #[cfg(target_os = "linux")]
 mod inventory;
+mod moved_jobs;
 mod moving;
 mod namesakes;
 mod originals;

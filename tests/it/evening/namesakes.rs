@@ -5,29 +5,62 @@ use std::time::{Duration, SystemTime};
 use safelight_platform::fs::file::open_to_change_metadata;
 
 use super::protect;
-use crate::support::folders::until_files;
+use crate::support::folders::{until_files, until_recorded};
 use crate::support::photos::one;
-use crate::support::{Cluster, eventually, fs};
+use crate::support::{Cluster, column, fs, tree};
 use crate::words;
 
 #[test]
-fn deleting_a_shoot_does_not_take_a_second_client_of_its_name_unasked() {
+fn two_clients_of_one_name_are_two_shoots() {
     let cluster = Cluster::easily_safe();
     let red = cluster.place("Red");
     let blue = cluster.place("Blue");
     protect(&cluster, &red);
-    one(&blue, "Adams/9.CR3", 9, 300_000);
+    (7..=9).for_each(|at| drop(one(&blue, &format!("2026/Adams/{at}.CR3"), at, 300_000)));
+    // One photo in common may be the studio's logo.
+    one(&blue, "2026/Adams/1.CR3", 1, 300_000);
     cluster.ask("studio", &words!["watch", "add", blue, "--shoot-per-folder"]).done();
-    until_files(&cluster, "Adams", 4);
+    until_files(&cluster, "2026 Adams", 4);
+    one(&blue, "2026/Adams/Final/9.jpg", 10, 1000);
+    until_files(&cluster, "2026 Adams", 5);
 
-    cluster.ask("studio", &words!["delete", "Adams", "--with-copies"]).refused(&[
-        "more than one job",
-        "Red",
-        "Blue",
-    ]);
-    assert!(red.join("Adams/1.CR3").exists() && blue.join("Adams/9.CR3").exists());
-    let deleted = cluster.ask("studio", &words!["delete", "Adams", "*", "--with-copies"]).done();
-    assert_eq!(deleted["files"], 4);
+    let deleted = cluster.ask("studio", &words!["delete", "Adams", "--with-copies"]).done();
+    assert_eq!(deleted["files"], 3);
+    assert_eq!(tree(&blue).len(), 5);
+}
+
+#[test]
+fn a_new_client_at_the_path_of_a_job_that_was_renamed_or_removed_gets_a_new_shoot() {
+    let cluster = Cluster::easily_safe();
+    let jobs = cluster.place("Jobs");
+    protect(&cluster, &jobs);
+    fs::rename(jobs.join("Adams"), jobs.join("Clark")).expect("renamed");
+    until_recorded(&cluster, "studio", &jobs, "Clark/3.CR3");
+    one(&jobs, "Adams/1.CR3", 11, 300_000);
+    until_files(&cluster, "Adams (2)", 1);
+
+    fs::remove_dir_all(jobs.join("Adams")).expect("removed");
+    one(&jobs, "Clark/4.CR3", 4, 300_000);
+    until_recorded(&cluster, "studio", &jobs, "Clark/4.CR3");
+    one(&jobs, "Adams/1.CR3", 21, 300_000);
+    until_files(&cluster, "Adams (3)", 1);
+    until_files(&cluster, "Adams", 4);
+}
+
+#[test]
+fn a_job_that_was_renamed_before_a_second_studio_saw_it_stays_one_shoot() {
+    let mut cluster = Cluster::easily_safe();
+    let jobs = cluster.place("Jobs");
+    protect(&cluster, &jobs);
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    cluster.until("laptop", "it knows the shoot", |status| {
+        status["verdict"] == "safe" && status["shoots"][0].is_object()
+    });
+    fs::rename(jobs.join("Adams"), jobs.join("Clark")).expect("renamed");
+    cluster.ask("laptop", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    until_recorded(&cluster, "laptop", &jobs, "Clark/3.CR3");
+    assert_eq!(column(&cluster.status("laptop")["shoots"], "name"), ["Adams"]);
 }
 
 #[test]
@@ -43,6 +76,8 @@ fn deleting_a_shoot_does_not_take_last_years_card_of_its_name_unasked() {
         choose_folder();
         take_in_smith(&cluster, 1);
         cluster.ask("studio", &words!["delete", "Smith", "--with-copies"]).refused(&["more than one job"]);
+        let deleted = cluster.ask("studio", &words!["delete", "Smith", "*", "--with-copies"]).done();
+        assert_eq!(deleted["files"], 2);
     }
 }
 
@@ -52,19 +87,18 @@ fn a_renamed_job_that_became_two_shoots_is_not_deleted_as_a_spare() {
     let jobs = cluster.place("Jobs");
     protect(&cluster, &jobs);
     fs::rename(jobs.join("Adams"), jobs.join("Clark")).expect("renamed");
+    until_recorded(&cluster, "studio", &jobs, "Clark/3.CR3");
+    // Among as many photos that the studio leaves out, the laptop does not recognise the job.
+    cluster.ask("studio", &words!["watch", "exclude", "*.NEF"]).done();
+    (4..=6).for_each(|at| drop(one(&jobs, &format!("Clark/{at}.NEF"), at, 300_000)));
     cluster.join_studio("laptop", &["ssd"]);
     cluster.start("laptop");
     cluster.ask("laptop", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
-    until_files(&cluster, "Clark", 3);
-    cluster.until("studio", "both have recorded it", |status| {
-        cluster.ask("studio", &words!["history"]).done()["folders"][1].is_object()
-            && status["verdict"] == "safe"
-    });
-    // The check goes by the journal, which has to have the studio's record of the new name.
-    eventually(|| {
-        let listed =
-            cluster.ask("studio", &words!["restore", "--folder", jobs, "--to", cluster.place("back")]);
-        cluster.place("back/Clark").exists().then_some(()).ok_or(listed.err)
+    until_files(&cluster, "Clark", 6);
+    // The check goes by the studio's journal, which has to have the laptop's record.
+    cluster.until("studio", "it has the laptop's history", |_| {
+        cluster.ask("studio", &words!["files", "--folder", jobs, "--from", "laptop"]).json()["files"][5]
+            .is_object()
     });
 
     cluster

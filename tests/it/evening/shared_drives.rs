@@ -57,8 +57,6 @@ fn a_folder_that_only_another_studio_protects_is_not_backed_up_here() {
 
     cluster.ask("laptop", &words!["watch", "add", on_road.join("Jobs"), "--shoot-per-folder"]).done();
     cluster.until("laptop", "it is protected here", |status| !is_named(status));
-    let restored = cluster.ask("laptop", &words!["working", "restore", "--folder", on_road.join("Jobs")]);
-    assert!(restored.err.contains("also protected on 'studio'"), "{restored:#?}");
 }
 
 #[test]

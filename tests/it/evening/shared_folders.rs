@@ -6,9 +6,9 @@ use serde_json::Value;
 
 use super::protect;
 use crate::support::drive::{Share, system};
-use crate::support::folders::{keep_writing, not_backed_up};
+use crate::support::folders::{keep_writing, not_backed_up, until_recorded};
 use crate::support::photos::{one, write};
-use crate::support::{Cluster, fs, warns};
+use crate::support::{Cluster, fs, tree, warns};
 use crate::trees::Plugged;
 use crate::words;
 
@@ -238,4 +238,59 @@ fn work_that_left_on_a_drive_counts_until_another_studio_has_stored_it() {
     until_safe(&cluster, "laptop");
     let listed = cluster.ask("laptop", &words!["files", "Adams"]);
     assert!(listed.out.contains("Main.lrcat"), "{listed:#?}");
+}
+
+#[test]
+fn a_restore_includes_the_work_that_only_the_other_studio_has_recorded() {
+    let Some(mut office) = Office::protected_by_both() else { return };
+    let on_desk = office.cluster.place("desk/NAS/Jobs");
+    write(&office.served, "Adams/1.xmp", b"one star");
+    until_recorded(&office.cluster, "studio", &on_desk, "Adams/1.xmp");
+    until_recorded(&office.cluster, "laptop", &office.on_laptop, "Adams/1.xmp");
+    office.studio_mount = None;
+    write(&office.served, "Adams/1.xmp", b"five stars, from the laptop");
+    one(&office.served, "Adams/Final/1.jpg", 9, 1000);
+    until_recorded(&office.cluster, "laptop", &office.on_laptop, "Adams/Final/1.jpg");
+    until_safe(&office.cluster, "laptop");
+    office.cluster.until("studio", "it has the laptop's history", |_| {
+        let listed = office.cluster.ask("studio", &words!["files", "--folder", "Jobs", "--from", "laptop"]);
+        listed.out.contains("Final/1.jpg")
+    });
+    let latest = tree(&office.served);
+
+    let back = office.cluster.place("back");
+    office.cluster.ask("studio", &words!["restore", "--folder", on_desk, "--to", back]).done();
+    assert_eq!(tree(&back), latest);
+
+    // A new, empty folder takes the place of the share.
+    fs::create_dir_all(&on_desk).expect("a folder");
+    office.cluster.ask("studio", &words!["watch", "add", on_desk, "--shoot-per-folder"]).done();
+    office.cluster.until("studio", "she is asked", |status| warns(status, "missing"));
+    office.cluster.ask("studio", &words!["working", "restore", "--folder", on_desk]).done();
+    assert_eq!(tree(&on_desk.join("Adams")), tree(&back.join("Adams")));
+}
+
+#[test]
+fn a_job_that_one_studio_frees_on_a_share_is_not_missed_on_the_other() {
+    let Some(office) = Office::protected_by_both() else { return };
+    let Office { cluster, served, on_laptop, .. } = &office;
+    let on_desk = cluster.place("desk/NAS/Jobs");
+    (11..=16).for_each(|at| drop(one(served, &format!("Baker/{at}.CR3"), at, 30_000)));
+    until_recorded(cluster, "studio", &on_desk, "Baker/16.CR3");
+    until_recorded(cluster, "laptop", on_laptop, "Baker/16.CR3");
+    until_safe(cluster, "studio");
+    cluster.ask("studio", &words!["working", "free", "Baker", "--folder", on_desk]).done();
+    cluster.until("laptop", "it has followed", |_| {
+        let folder = cluster.ask("laptop", &words!["working", "--folder", on_laptop]).json();
+        folder["files"] == 3 && folder["missing"] == 0
+    });
+
+    // A job that nobody has freed is still missed.
+    (21..=26).for_each(|at| drop(one(served, &format!("Clark/{at}.CR3"), at, 30_000)));
+    until_recorded(cluster, "studio", &on_desk, "Clark/26.CR3");
+    until_recorded(cluster, "laptop", on_laptop, "Clark/26.CR3");
+    fs::remove_dir_all(served.join("Clark")).expect("deleted");
+    for node in ["studio", "laptop"] {
+        cluster.until(node, "she is asked", |status| warns(status, "6 files are missing"));
+    }
 }

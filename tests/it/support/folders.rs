@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::cluster::shoot_of;
 use super::photos::write;
 use super::process::{Job, command};
-use super::{Cluster, column, eventually, fs};
+use super::{Cluster, column, eventually, fs, warns};
 use crate::words;
 
 /// Runs the studio so that file permissions bind it, also under root. It is killed when the job is dropped.
@@ -106,4 +106,24 @@ pub fn keep_writing(folder: &Path) -> mpsc::Sender<()> {
         }
     });
     recording
+}
+
+/// Waits until the history of the protected folder `top` has a file at `path`.
+#[track_caller]
+pub fn until_recorded(cluster: &Cluster, node: &str, top: &Path, path: &str) {
+    cluster.until(node, path, |_| {
+        let listed = cluster.ask(node, &words!["files", "--folder", top, "--from", node]).json();
+        listed["files"].as_array().is_some_and(|files| files.iter().any(|file| file["path"] == path))
+    });
+}
+
+/// Leaves a catalog at `path` in the protected folder `top` with changes that wait for the rest of the test. It is stored, and
+/// then opened and made so large that the next copy is not due for a quarter of an hour.
+pub fn open_catalog(cluster: &Cluster, node: &str, top: &Path, path: &str) {
+    write(top, path, path.as_bytes());
+    until_recorded(cluster, node, top, path);
+    write(top, &format!("{path}.lock"), b"");
+    let catalog = fs::File::options().write(true).open(top.join(path));
+    catalog.and_then(|catalog| catalog.set_len(90_000_000)).expect("grown");
+    cluster.until(node, "the catalog waits", |status| warns(status, "is open"));
 }

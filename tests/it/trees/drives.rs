@@ -2,7 +2,7 @@
 
 use super::{Plugged, studio};
 use crate::reused::{recorded, work_in};
-use crate::support::folders::until_files;
+use crate::support::folders::{not_backed_up, until_files};
 use crate::support::photos::write;
 use crate::support::{Cluster, assert_same, fs, tree, warns};
 use crate::words;
@@ -109,7 +109,7 @@ fn work_on_an_unplugged_drive_still_counts_when_another_working_folder_is_chosen
     work_in(&cluster, "studio", &jobs);
     // The library has nothing of this folder yet.
     ["Main.lrcat.lock", "Main.lrcat"].iter().for_each(|name| write(&jobs, name, name.as_bytes()));
-    cluster.until("studio", "it is seen", |status| warns(status, "close Lightroom"));
+    cluster.until("studio", "it is seen", |status| not_backed_up(status) == ["Main.lrcat"]);
     drop(drive);
     let is_told =
         |status: &serde_json::Value| status["not_backed_up"].to_string().contains("unplugged before");
@@ -144,13 +144,11 @@ fn a_namesake_does_not_hide_that_a_file_on_the_first_drive_is_not_backed_up() {
     let Some(drive) = Plugged::at(&point, &cluster.place("image"), "ext4") else { return };
     let jobs = point.join("Jobs");
     ["1.jpg", "Main.lrcat", "Main.lrcat.lock"].iter().for_each(|name| write(&jobs, name, name.as_bytes()));
-    let lock = fs::File::open(jobs.join("Main.lrcat.lock"));
-    lock.and_then(|lock| lock.set_modified(std::time::UNIX_EPOCH)).expect("dated");
     cluster.ask("studio", &words!["watch", "add", jobs]).done();
     let told =
         |text| cluster.until("studio", text, |status| status["not_backed_up"].to_string().contains(text));
     until_files(&cluster, "Jobs", 1);
-    told("locked for more");
+    told("close Lightroom");
     drop(drive);
     told("unplugged before");
     let _other = Plugged::at(&point, &cluster.place("other"), "ext4");

@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::Plugged;
 use crate::places::run_comparing;
 use crate::reused::recorded;
+use crate::support::folders::open_catalog;
 use crate::support::photos::write;
 use crate::support::{Cluster, assert_same, fs, tree, warns};
 use crate::words;
@@ -79,10 +80,7 @@ fn an_open_catalog_is_remembered_through_a_restart_and_an_export_beneath_its_dri
     write(&jobs, "Adams/1.jpg", b"a photo");
     cluster.ask("studio", &words!["watch", "add", jobs]).done();
     recorded(&cluster, &jobs);
-    ["Main.lrcat.lock", "Main.lrcat"].iter().for_each(|name| write(&jobs, name, name.as_bytes()));
-    cluster.until("studio", "it waits", |status| {
-        warns(status, "close Lightroom") && status["verdict"] == "safe"
-    });
+    open_catalog(&cluster, "studio", &jobs, "Main.lrcat");
     cluster.kill("studio");
     drop(drive);
     cluster.start("studio");
@@ -102,11 +100,9 @@ fn a_drive_inside_a_folder_that_leaves_with_pending_work_is_asked_for() {
         let mut cluster = Cluster::easily_safe();
         let [top, point] = ["Photos", "Photos/Films"].map(|name| cluster.place(name));
         let Some(drive) = Plugged::at(&point, &cluster.place("image"), "ext4") else { return };
-        ["Main.lrcat.lock", "Main.lrcat", "a.jpg"]
-            .iter()
-            .for_each(|name| write(&point, name, name.as_bytes()));
+        write(&point, "a.jpg", b"a photo");
         cluster.ask("studio", &words!["watch", "add", top]).done();
-        until_safe(&cluster);
+        open_catalog(&cluster, "studio", &top, "Films/Main.lrcat");
         if leaves_while_off {
             cluster.kill("studio");
         }

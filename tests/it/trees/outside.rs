@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::Plugged;
 use crate::places::run_comparing;
+use crate::support::folders::open_catalog;
 use crate::support::photos::write;
 use crate::support::process::Job;
 use crate::support::{Cluster, fs};
@@ -237,13 +238,14 @@ fn a_photo_that_was_moved_out_before_it_was_stored_is_found() {
     let Some((point, _drive)) = photo_drive(&cluster) else { return };
     let jobs = cluster.place("Jobs");
     write(&jobs, "Okafor/1.jpg", b"a photo");
-    // The files of a locked package stay pending for as long as the test needs.
-    let pending = "Okafor/Main.lrcat-data/pick.jpg";
-    write(&jobs, "Okafor/Main.lrcat.lock", b"");
-    write(&jobs, pending, b"the best photo");
     let _studio = protect_with_search(&mut cluster, &jobs);
-    cluster
-        .until("studio", "it waits", |status| status["verdict"] == "safe" && status["shoots"][0].is_object());
+    // The files of an open catalog stay pending for as long as the test needs.
+    open_catalog(&cluster, "studio", &jobs, "Okafor/Main.lrcat");
+    let pending = "Okafor/Main.lrcat-data/pick.jpg";
+    write(&jobs, pending, b"the best photo");
+    cluster.until("studio", "it waits", |_| {
+        cluster.ask("studio", &words!["watch", "list"]).done()["folders"][0]["tally"]["waiting"] == 2
+    });
 
     write(&point, "Jobs/Picks/pick.jpg", b"the best photo");
     fs::remove_file(jobs.join(pending)).expect("moved");
@@ -295,15 +297,13 @@ fn work_that_leaves_with_its_folder_before_it_is_stored_counts_until_it_is_prote
     cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
     cluster.until("studio", "it is backed up", |status| status["verdict"] == "safe");
 
-    // An open catalog waits for as long as its lock is there.
+    // A catalog that cannot be checked waits for as long as its lock is there.
     let names = ["Moved", "Renamed", "Culled", "Deleted"];
     for name in names {
         write(&jobs, &format!("{name}/{name}.lrcat.lock"), b"locked");
         write(&jobs, &format!("{name}/{name}.lrcat"), name.as_bytes());
     }
-    let waiting =
-        || cluster.ask("studio", &words!["watch", "list"]).done()["folders"][0]["tally"]["waiting"].clone();
-    cluster.until("studio", "the catalogs wait", |_| waiting() == names.len());
+    cluster.until("studio", "the catalogs wait", |status| status["not_backed_up"]["files"] == names.len());
     fs::rename(jobs.join("Moved"), archive.join("Moved (done)")).expect("moved");
     fs::rename(jobs.join("Renamed"), jobs.join("Smith")).expect("renamed");
     fs::remove_file(jobs.join("Culled/Culled.lrcat")).expect("culled");
@@ -314,6 +314,9 @@ fn work_that_leaves_with_its_folder_before_it_is_stored_counts_until_it_is_prote
 
     cluster.ask("studio", &words!["watch", "add", archive, "--shoot-per-folder"]).done();
     cluster.until("studio", "the moved one is found", |status| departed(status) == ["Deleted"]);
+    for lock in [archive.join("Moved (done)/Moved.lrcat.lock"), jobs.join("Smith/Renamed.lrcat.lock")] {
+        fs::remove_file(lock).expect("closed");
+    }
     cluster.ask("studio", &words!["watch", "leave-out"]).done();
     cluster.until("studio", "the owner has answered", |status| status["verdict"] == "safe");
 }

@@ -10,7 +10,7 @@ use crate::reused::recorded;
 use crate::support::folders::not_backed_up;
 use crate::support::moments::{studio_and_friend, until_friend_has_all};
 use crate::support::photos::write;
-use crate::support::{Cluster, fs, warns};
+use crate::support::{Cluster, fs};
 use crate::words;
 
 const LOCK: &str = "Main.lrcat.lock";
@@ -41,8 +41,9 @@ fn bytes_at_friend(status: &Value) -> u64 {
 /// Unplugs `drive` with an open catalog in `folder`, which has not been stored, and then restores the data folder.
 fn leave_early_and_restore(cluster: &mut Cluster, drive: Plugged, folder: &Path) {
     [LOCK, "Main.lrcat"].iter().for_each(|name| write(folder, name, name.as_bytes()));
-    let before =
-        bytes_at_friend(&cluster.until("studio", "it is seen", |status| warns(status, "close Lightroom")));
+    let before = bytes_at_friend(
+        &cluster.until("studio", "it is seen", |status| not_backed_up(status) == ["Main.lrcat"]),
+    );
     drop(drive);
     cluster.until("studio", "the friend has heard of it", |status| {
         status["not_backed_up"].to_string().contains("unplugged before") && bytes_at_friend(status) > before

@@ -24,9 +24,8 @@ use safelight_library::folders::FolderChoice;
 use safelight_library::folders::back::{ChangesDoc, Chosen, Refilled, go_back};
 use safelight_library::folders::free::FreedDoc;
 use safelight_library::folders::refill::{Totals, ask_for, count, forget, refill};
-use safelight_library::folders::succession::{
-    fill_from_former, tell_of_other_studios, tell_of_shared_folder,
-};
+use safelight_library::folders::succession::{fill_from_former, tell_of_other_studios};
+use safelight_library::folders::twins::await_later_saves;
 use safelight_library::layout::Members;
 use safelight_library::listing::as_of::AsOf;
 use safelight_library::listing::{Listing, shown};
@@ -265,8 +264,9 @@ impl WorkingRestore {
         if folder.is_working() && !self.dry_run {
             folder.with(fill_from_former).await?;
             tell_of_other_studios(folder, reporter).await?;
-        } else if !folder.is_working() {
-            tell_of_shared_folder(folder, reporter).await?;
+        }
+        if !self.dry_run {
+            await_later_saves(folder, reporter).await?;
         }
         let with_freed = !paths.is_empty();
         if !self.dry_run && !folder.with(move |folder| ask_for(folder, &paths)).await? {

@@ -134,7 +134,7 @@ pub fn checkout(scan: &Scan, wanted: &Wanted, facts: &dyn Facts) -> Plan {
     // With a log, its program may as well have crashed.
     let open: BTreeSet<&[u8]> = logs
         .filter(|path| scan.stat(path).is_some_and(|stat| !stat.has_log))
-        .chain(scan.locks.keys().map(|path| &path[..]))
+        .chain(scan.locks.iter().map(|path| &path[..]))
         .chain(scan.found.keys().filter_map(|path| locked_by_capture_one(path)))
         .collect();
     for (path, wish) in &wanted.wishes {

@@ -126,7 +126,7 @@ impl<'a> Next<'a> {
             .iter()
             .filter(|(_, found)| matches!(found, Found::Unreadable(_)))
             .map(|(path, _)| path);
-        let troubled: Vec<&Path> = unreadable.chain(scan.closed.keys()).chain(scan.locks.keys()).collect();
+        let troubled: Vec<&Path> = unreadable.chain(scan.closed.keys()).collect();
         // A package changes as one, and a file leaves its old path only as it gets the new one.
         loop {
             let waiting = scan.changed.iter().filter(|path| !ready.contains(&path[..]));

@@ -236,6 +236,7 @@ impl Folder {
             Some(place) => place,
             None => {
                 let mut place = place::describe(&top);
+                self.shared.seen_before_ms.store(last.as_ref().unwrap_or(&place).seen_ms, Ordering::Relaxed);
                 place.volumes = place::volumes_beside(&place, self.library.engine.home.mount());
                 // A drive that fails to report its id once keeps it.
                 let known = last.as_ref().and_then(|last| last.drive_id.clone()).filter(DriveId::is_known);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use safelight_common::{Content, Failure, blocking};
 use safelight_folders::checkout::{Present, Refusal, Wish};
-use safelight_folders::tree::{Tree, on_disk, package};
+use safelight_folders::tree::{Tree, file_at, on_disk, package, parent};
 use safelight_folders::wanted;
 use safelight_proto::journal::Item;
 use schemars::JsonSchema;
@@ -70,13 +70,17 @@ pub async fn go_back(
             left_out(&then).filter(|path| chosen(path.as_bytes(), &Item::LeftOut)).collect(),
         )
         .await;
-    let (open, is_meant) = (checkout.mounted.clone(), Arc::clone(&chosen));
-    let scan = blocking(move || open.scan(&None, false)).await?;
+    let mounted = checkout.mounted.clone();
+    let scan = blocking(move || mounted.scan(&None, false)).await?;
     // Its editor would go on with photos that are no longer where it knows them.
-    if let Some(path) = scan.locks.keys().find(|path| {
-        is_meant(path, &Item::LeftOut) && scan.changed.iter().any(|changed| package(changed) == Some(path))
-    }) {
-        return Err(FolderError::CatalogIsOpen { path: text(path) }.into());
+    for catalog in scan.locks.iter().filter(|path| chosen(path, &Item::LeftOut)) {
+        let within = parent(catalog).to_vec();
+        let folder = &checkout.mounted.folder;
+        let (now, _) = folder.with(move |folder| Ok(folder.store().recorded_in(folder.id, &within)?)).await?;
+        let content = |tree| file_at(tree, catalog).map(|file| file.hash);
+        if content(&now) != content(&then) || scan.changed.iter().any(|path| package(path) == Some(catalog)) {
+            return Err(FolderError::CatalogIsOpen { path: text(catalog) }.into());
+        }
     }
     let author = author()?;
     let want: Want = Box::new(move |scan, rules, _| wanted::go_back(scan, &then, &*chosen, rules, author));

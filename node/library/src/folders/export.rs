@@ -14,6 +14,7 @@ use safelight_proto::journal::{FileItem, Item, Presence};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::twins::Twins;
 use super::{FolderAt, FolderChoice, Studios, all, left_out};
 use crate::checkout::account::{tell_of_damaged, tell_of_untagged, text};
 use crate::checkout::contents::{NOT_IN_LIBRARY, Sources};
@@ -56,6 +57,10 @@ pub async fn restore_folders(
     for (at, below) in with_names(request.choice.among(&histories, &studios)?, &request.choice) {
         let mut export = Export { tree: at.tree(engine).await?, at, below };
         export.announce(&studios, reporter);
+        if let FolderChoice { folder: Some(_), from: None, as_of: None } = request.choice {
+            let twins = Twins::new(export.at.history.studio, &export.at.history.folder, &histories, &studios);
+            export.tree = twins.complete(engine, export.tree, reporter).await?;
+        }
         request.only.iter().try_for_each(|path| narrow(&mut export, path))?;
         export.tell_of_exceptions(&export.at.inherited_damage(engine).await?, reporter);
         exports.push(export);

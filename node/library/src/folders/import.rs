@@ -42,8 +42,8 @@ pub async fn record_import(
                 (Exclusions::new(&["!*".into()]).unwrap_or_default(), None);
             mounted.drive.joins_logs = false;
             let _alone = folder.lock();
-            let (mut scan, mut settling) = (mounted.scan(&None, false)?, Settling::default());
-            scan.locks.clear();
+            let scan = mounted.scan(&None, false)?;
+            let mut settling = Settling::default();
             settling.observe(&scan, 0, 0);
             settling.0.values_mut().for_each(|pending| pending.has_failed = true);
             for (job, shoot) in &shoots {

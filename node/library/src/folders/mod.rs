@@ -15,6 +15,7 @@ pub mod namesakes;
 pub mod other_jobs;
 pub mod refill;
 pub mod succession;
+pub mod twins;
 
 use std::collections::BTreeMap;
 use std::path::Path;

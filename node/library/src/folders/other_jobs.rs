@@ -152,6 +152,11 @@ pub(crate) fn is_year_or_month(folder: &[u8]) -> bool {
     name.len() <= "2026-11".len() && name.iter().all(|byte| byte.is_ascii_digit() || b"-_ ".contains(byte))
 }
 
+/// The outermost folder above a file that has a name of its own.
+pub(crate) fn job_of(path: &[u8]) -> &[u8] {
+    ancestors(path).rfind(|folder| !is_year_or_month(folder)).unwrap_or(parent(path))
+}
+
 #[cfg(test)]
 mod tests {
     use safelight_proto::id::Hash;

@@ -4,11 +4,9 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use safelight_common::notice::terminal;
 use safelight_common::units::sample;
 use safelight_common::{Failure, Notice, Reporter, Step, notice};
 use safelight_engine::settings::list::{NONE, WORKING_FOLDER};
-use safelight_folders::tree::last_name;
 use safelight_platform::path::real;
 use safelight_proto::journal::Subject;
 
@@ -159,25 +157,6 @@ pub async fn tell_of_other_studios(folder: &Folder, reporter: &Reporter) -> Resu
              computer replaces one, say `{}`, then restore again.",
             sample(&Vec::from_iter(names)),
             Step::Takeover
-        ));
-    }
-    Ok(())
-}
-
-/// A drive that goes between studios has a history on each, and a restore follows only this computer's.
-pub async fn tell_of_shared_folder(folder: &Folder, reporter: &Reporter) -> Result<(), Failure> {
-    let (all, studios) = super::all(&folder.library.engine).await?;
-    let own_path = history_path(&folder.path);
-    let others = all.iter().filter(|one| one.subject.is_folder() && !studios.own.contains(&one.studio));
-    let namesakes = others.filter(|one| last_name(&one.folder) == last_name(&own_path));
-    let names = BTreeSet::from_iter(namesakes.map(|one| studios.name(one.studio)));
-    if !names.is_empty() {
-        reporter.notice(notice!(
-            "This restores the folder as this computer last saw it. A folder of this name is also protected on {}. If you \
-             worked on it there since, find that state with `{}`, and restore it{}.",
-            sample(&Vec::from_iter(names)),
-            Step::History,
-            terminal(" with --from", "")
         ));
     }
     Ok(())

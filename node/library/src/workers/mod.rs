@@ -42,6 +42,7 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
     }
     tasks.start(watch::Supervisor::new(library));
     tasks.start(watch::LossAlert::new(library));
+    tasks.start(watch::MovedJobs::new(library));
     tasks.start(landing::Uploads(Arc::clone(library)));
     tasks.start(landing::account::UploadAccount(Arc::clone(library)));
     tasks.start(MemoryTrim);

@@ -79,8 +79,6 @@ pub struct FolderState {
     /// For a folder on a share, the digests of the other studios' folders that have the same files.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub same_on_share: BTreeSet<[u8; 32]>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub open_catalogs: Vec<OpenCatalog>,
 }
 
 impl FolderState {
@@ -92,16 +90,6 @@ impl FolderState {
         });
         above.max_by_key(|(_, drive)| drive.point.len()).map(|(at, _)| at)
     }
-}
-
-/// A catalog with changes that could not be stored because it was locked.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct OpenCatalog {
-    pub path: Vec<u8>,
-    /// The date of the first lock that was seen with these changes.
-    pub since_ms: u64,
-    /// The hash of the stored version that they build on.
-    pub stored: Option<[u8; 32]>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -301,7 +289,6 @@ impl Store {
             pending_samples: Vec::new(),
             is_deleted: false,
             same_on_share: BTreeSet::new(),
-            open_catalogs: Vec::new(),
             is_outdated: false,
             inner_drives: Vec::new(),
         };

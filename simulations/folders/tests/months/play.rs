@@ -170,8 +170,7 @@ impl Desk {
         let (drive, history) = (&studio.drive, &studio.home.history);
         let (truth, recorded) =
             (copy_of_drive(drive), copy_of_tree(tree_at(world, history.id, u64::MAX), !drive.is_coarse));
-        let is_package_stuck =
-            drive.nodes.contains_key(LOCK) || studio.held.iter().any(|path| package(path).is_some());
+        let is_package_stuck = studio.held.iter().any(|path| package(path).is_some());
         let troubled = Vec::from_iter(drive.closed.iter().chain(&drive.in_use).chain(&studio.held));
         let waits = |path: &Path| {
             (is_busy && path == RESTLESS.as_bytes())

@@ -10,7 +10,7 @@ use safelight_folders::tree::{Path, ancestors, files, package, parent};
 use safelight_proto::journal::Presence;
 use safelight_store::db::backlog::Gap;
 
-use super::catalogs::{is_paused, open_note};
+use super::catalogs::{open_catalog, open_note};
 use super::gathering::ONLY_HERE;
 use super::other_drives;
 use super::unplugged::{STILL_AWAY, UNIDENTIFIED, UNPLUGGED, unmounted};
@@ -24,7 +24,6 @@ use crate::walk::{VANISHED, why_unreadable};
 use crate::watches::WatchState;
 
 pub const DELETED: &str = "it still lies here, but it was deleted from the library. Take the delete back, add it to a shoot again, or remove it here";
-const STALE_LOCK: &str = "this catalog has been locked for more than 12 hours with changes that are not backed up. Close Lightroom for a minute; if that is not running, delete the .lock file beside the catalog";
 const EMPTY: &str =
     "it is empty. If it is stored only in a cloud, download it. Otherwise replace or delete it";
 const RESTLESS: &str = "it keeps changing. It is taken in once the program that writes it has finished";
@@ -67,7 +66,6 @@ impl Watcher {
 
     /// `done` are the changes of the scan that are recorded by now.
     pub async fn report(&self, drive: &Drive, scan: &Scan, done: &BTreeSet<Path>, mut course: WatchState) {
-        let overdue_catalogs = self.overdue_catalogs(scan).await;
         let (library, shown) = (&self.folder.library, |path: &[u8]| drive.at(path).display().to_string());
         let shoots: HashMap<_, _> = files(&scan.recorded)
             .filter(|(_, file)| !file.is_guest)
@@ -104,15 +102,10 @@ impl Watcher {
         let away = before.get(&own).filter(|gap| may_be_another && gap.reason.code() == UNPLUGGED);
         let away =
             away.map(|gap| (own, Gap { reason: Notice::from(STILL_AWAY).coded(UNPLUGGED), ..gap.clone() }));
-        let (mut queued, mut open_catalog) = (0, None);
+        let mut queued = 0;
+        let mut catalog_note = None;
         for (path, pending) in self.settling.0.iter().filter(|(path, _)| !held.contains(*path)) {
             let Some(stat) = scan.stat(path) else { continue };
-            let lock = package(path).and_then(|own| scan.locks.get(own));
-            let is_stale = lock.is_some() && package(path).is_some_and(|own| overdue_catalogs.contains(own));
-            if !is_stale && (lock.is_some() || stat.has_log) {
-                open_catalog
-                    .get_or_insert_with(|| open_note(&drive.at(path), lock.is_some(), scan.record(path)));
-            }
             let is_overdue =
                 self.now_ms() - pending.first_seen_ms >= timing().file_overdue.as_millis() as u64;
             let under_way = |why: &str| Gap { is_under_way: true, ..gap(path, why.to_owned().into()) };
@@ -124,10 +117,13 @@ impl Watcher {
                 .is_some_and(|read| read.is_blank && stat.bytes == 0 && !read.is_stored)
             {
                 Some(Gap { mark: Some(pending.mark), ..gap(path, EMPTY.into()) })
-            } else if is_stale {
-                Some(gap(path, STALE_LOCK.into()))
-            } else if lock.is_some() || is_paused(stat, scan.record(path)) {
+            } else if let Some(catalog) = open_catalog(scan, path) {
+                // Hours of editing are normal, so these files are never overdue. They keep the computer catching up.
+                if !self.failed.contains_key(catalog) {
+                    catalog_note.get_or_insert_with(|| open_note(&drive.at(catalog), scan.record(catalog)));
+                }
                 course.tally.count(Fate::Waiting, 1);
+                course.new_files += 1;
                 continue;
             } else if self.gathered.of(path).is_some() {
                 continue;
@@ -165,7 +161,7 @@ impl Watcher {
         }
         let (links, link_warning) = self.links_leading_out(drive).await;
         gaps.extend(links);
-        course.notes.extend(open_catalog.into_iter().chain(link_warning));
+        course.notes.extend(catalog_note.into_iter().chain(link_warning));
         let displaced = other_drives::report_displaced(&self.folder).await;
         course.notes.extend(self.remarks(drive, scan, displaced).await);
         // Pending files are written down before they are shown, and struck off only after their gaps are written.

@@ -1,6 +1,5 @@
 //! Editors' catalogs are taken in from a checked copy, and large ones not after every pause.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -9,82 +8,47 @@ use safelight_common::units::plain;
 use safelight_common::{Notice, notice, wall_millis};
 use safelight_folders::disk::Stat;
 use safelight_folders::scan::Scan;
-use safelight_folders::tree::{Edits, package};
+use safelight_folders::tree::{join, parent};
 use safelight_platform::device::Space;
 use safelight_platform::fs::dir;
 use safelight_platform::fs::times::Times;
 use safelight_proto::journal::FileItem;
-use safelight_store::db::folders::OpenCatalog;
 
-use super::watcher::Watcher;
-use crate::checkout::folder::Folder;
 use crate::destination::random_name;
 use crate::listing::as_of::AsOf;
 use crate::sqlite::{self, SnapshotError};
 
 /// While a catalog is open, its versions add no more than this to the library: 100 kB a second.
 const OPEN_BYTES_PER_MS: u64 = 100;
-/// A catalog that has been locked for longer than a working day was left open, or its program has crashed.
-const MAX_WAIT_MS: u64 = 12 * 3600 * 1000;
+/// A large catalog waits no longer. Its versions share most of their bytes, so they add far less than their size.
+const MAX_WAIT_MS: u64 = 3600 * 1000;
 
-/// Whether an open catalog was kept too recently for its size.
-pub fn is_paused(file: Stat, before: Option<&FileItem>) -> bool {
-    let age_ms = |before: &FileItem| wall_millis().abs_diff(before.modified_ns.max(0) as u64 / 1_000_000);
-    file.has_log && before.is_some_and(|before| age_ms(before) < file.bytes / OPEN_BYTES_PER_MS)
+/// The open catalog that the file at `path` is, or belongs to. darktable and Capture One may have a lock and no log.
+pub fn open_catalog<'a>(scan: &Scan, path: &'a [u8]) -> Option<&'a [u8]> {
+    let has_lock = || {
+        scan.found.contains_key(&[path, b".lock"].concat())
+            || path.ends_with(b".cocatalogdb") && scan.found.contains_key(&join(parent(path), b"writelock"))
+    };
+    scan.locked_catalog(path).or_else(|| (scan.stat(path)?.has_log || has_lock()).then_some(path))
 }
 
-impl Watcher {
-    /// Returns the catalogs whose changes have waited behind a lock for too long.
-    ///
-    /// The time is persisted, because each start of Lightroom renews the lock. Otherwise a catalog that is open whenever Safelight
-    /// runs would never count.
-    pub async fn overdue_catalogs(&self, scan: &Scan) -> BTreeSet<Vec<u8>> {
-        let mut seen = BTreeMap::new();
-        for catalog in self.settling.0.keys().filter_map(|path| package(path)) {
-            if let Some(lock_ns) = scan.locks.get(catalog) {
-                let stored = scan.record(catalog).map(|file| file.hash.0);
-                let since_ms = *lock_ns as u64 / 1_000_000;
-                seen.insert(catalog, OpenCatalog { path: catalog.to_vec(), since_ms, stored });
-            }
-        }
-        let before =
-            self.folder.with(Folder::state).await.map(|state| state.open_catalogs).unwrap_or_default();
-        let still_waiting = before.iter().filter(|open| {
-            self.settling.0.keys().any(|path| package(path) == Some(&open.path))
-                && scan.record(&open.path).map(|file| file.hash.0) == open.stored
-        });
-        // A date far ahead must not keep a lock fresh for ever.
-        let age_ms = |open: &OpenCatalog| open.since_ms.abs_diff(wall_millis());
-        for open in still_waiting {
-            if seen.get(open.path.as_slice()).is_none_or(|now| age_ms(now) < age_ms(open)) {
-                seen.insert(&open.path, open.clone());
-            }
-        }
-        let all = Vec::from_iter(seen.into_values());
-        let overdue =
-            all.iter().filter(|open| age_ms(open) > MAX_WAIT_MS).map(|open| open.path.clone()).collect();
-        if all != before {
-            let written = self.folder.with(move |folder| {
-                Ok(folder
-                    .store()
-                    .change_folder(folder.id, &Edits::new(), |state| state.open_catalogs.clone_from(&all))?)
-            });
-            if let Err(failure) = written.await {
-                tracing::debug!(%failure, "a folder's open catalogs are written with its next scan");
-            }
-        }
-        overdue
-    }
+/// Whether the file at `path` waits, because its open catalog was stored too recently for its size.
+pub fn is_paused(scan: &Scan, path: &[u8]) -> bool {
+    let is_recent = |(now, before): (Stat, &FileItem)| {
+        let age_ms = wall_millis().abs_diff(before.modified_ns.max(0) as u64 / 1_000_000);
+        age_ms < MAX_WAIT_MS.min(now.bytes / OPEN_BYTES_PER_MS)
+    };
+    open_catalog(scan, path)
+        .and_then(|catalog| scan.stat(catalog).zip(scan.record(catalog)))
+        .is_some_and(is_recent)
 }
 
-/// What people are told of a catalog whose changes wait.
-pub fn open_note(path: &Path, is_locked: bool, before: Option<&FileItem>) -> Notice {
-    let when = if is_locked { "once you close Lightroom" } else { "when its program pauses or is closed" };
+/// The note about an open catalog whose changes wait.
+pub fn open_note(path: &Path, before: Option<&FileItem>) -> Notice {
     notice!(
         "catalog-open",
-        "the catalog {} is open. Its changes are backed up {}. {}",
+        "the catalog {} is open. Its latest changes are backed up during a pause, at least once an hour, or when you close it. {}",
         plain(&path.display().to_string()),
-        public(&when),
         public(&last_kept(before))
     )
 }

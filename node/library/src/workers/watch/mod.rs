@@ -13,6 +13,8 @@ mod inner_drives;
 mod links;
 mod losses;
 mod misplaced;
+mod moved_jobs;
+mod new_jobs;
 mod origin;
 mod other_drives;
 mod recent;
@@ -26,6 +28,7 @@ mod unplugged;
 mod watcher;
 
 pub use self::losses::LossAlert;
+pub use self::moved_jobs::MovedJobs;
 pub use self::shared_folders::SharedFolderReport;
 
 use std::path::PathBuf;

@@ -1,20 +1,21 @@
 //! To which shoot a file in a folder of jobs belongs, and under which name.
 //!
-//! A folder belongs to a shoot by the files that are at home in it: Safelight put them there, or took them in from there. Photos that
-//! people bring from other shoots are guests. They speak for a folder only if there are several and it bears their shoot's name, as
-//! after a restore. In doubt a folder becomes a shoot of its own, which shows nothing to another client.
+//! A folder belongs to a shoot by the files that are at home in it: Safelight put them there, took them in from there, or
+//! recognised the folder as a job that was moved (see `new_jobs`). Photos that people bring from other shoots are guests. They speak
+//! for a folder only if there are several and it bears their shoot's name.
 
 use std::collections::hash_map::Entry;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use safelight_common::{Content, Failure};
 use safelight_core::files::split;
 use safelight_engine::Engine;
-use safelight_folders::tree::{ancestors, last_name, parent};
+use safelight_folders::tree::{ancestors, is_frame, last_name, parent};
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Presence};
 
+use super::new_jobs::NewJobs;
 use crate::deletions::pending::leaving;
 use crate::folders::other_jobs::{is_named_after, is_year_or_month};
 use crate::listing::kind::Kind;
@@ -29,6 +30,7 @@ const LOOSE: &str = "Working folder";
 const VOTERS: usize = 15;
 
 /// A recorded file near the new ones.
+#[derive(Clone)]
 pub struct Neighbour {
     pub path: Vec<u8>,
     content: Content,
@@ -49,6 +51,25 @@ impl Neighbour {
             is_guest: file.is_guest,
         }
     }
+
+    /// The folders whose new files join this file's shoot.
+    fn speaks_for(&self) -> impl Iterator<Item = &[u8]> {
+        let named = ancestors(&self.path).find(|folder| is_named_after(folder, &self.shoot));
+        let job = self.path.strip_suffix(self.name.as_slice()).and_then(|top| top.strip_suffix(b"/"));
+        let folders = if self.is_guest {
+            [named.filter(|_| Kind::of(&self.path).is_frame()), None, None]
+        } else {
+            [named, job, ancestors(&self.path).next()]
+        };
+        BTreeSet::from_iter(folders.into_iter().flatten()).into_iter()
+    }
+}
+
+/// The shoot of a file, and its name there.
+pub struct Label {
+    pub shoot: String,
+    pub name: Vec<u8>,
+    pub is_guest: bool,
 }
 
 pub struct Origins<'a> {
@@ -57,6 +78,9 @@ pub struct Origins<'a> {
     engine: &'a Arc<Engine>,
     /// The most original of the known files, for each stem.
     by_stem: HashMap<&'a [u8], &'a Neighbour>,
+    /// The same for the files of this round that the library had already.
+    recognised: HashMap<Vec<u8>, Neighbour>,
+    new_jobs: NewJobs<'a>,
     /// The files that speak for each folder.
     by_folder: HashMap<&'a [u8], Vec<&'a Neighbour>>,
     /// The shoots of the folders that were asked for.
@@ -70,23 +94,24 @@ pub struct Origins<'a> {
 }
 
 impl<'a> Origins<'a> {
-    pub fn new(engine: &'a Arc<Engine>, known: impl Iterator<Item = &'a Neighbour>) -> Self {
+    pub fn new(
+        engine: &'a Arc<Engine>,
+        known: impl Iterator<Item = &'a Neighbour>,
+        new_jobs: NewJobs<'a>,
+    ) -> Self {
         let mut known: Vec<&Neighbour> =
             known.filter(|file| !file.is_guest || file.presence == Presence::There).collect();
         known.sort_by_cached_key(|file| std::cmp::Reverse((file.presence as u8, Kind::of(&file.path))));
         let mut by_folder: HashMap<_, Vec<&Neighbour>> = HashMap::new();
         for file in &known {
-            let speaks_for = |folder: &&[u8]| {
-                !file.is_guest || (Kind::of(&file.path).is_frame() && is_named_after(folder, &file.shoot))
-            };
-            if let Some(folder) = ancestors(&file.path).find(speaks_for) {
-                by_folder.entry(folder).or_default().push(file);
-            }
+            file.speaks_for().for_each(|folder| by_folder.entry(folder).or_default().push(file));
         }
         by_folder.retain(|_, files| files.len() > 1 || !files[0].is_guest);
         Self {
             engine,
             by_stem: known.iter().map(|file| (split(&file.path).0, *file)).collect(),
+            recognised: HashMap::new(),
+            new_jobs,
             by_folder,
             elected: HashMap::new(),
             jobs: HashMap::new(),
@@ -105,47 +130,76 @@ impl<'a> Origins<'a> {
         );
     }
 
-    /// Shoot and name for the file at `path`: those of its photo, else the shoot of the photos around it, else of its folder.
-    pub async fn of(&mut self, path: &[u8]) -> Result<(String, Vec<u8>), Failure> {
+    /// Labels the file at `path` like its photo, else with the shoot of the photos around it, else with that of its folder.
+    pub async fn of(&mut self, path: &[u8]) -> Result<Label, Failure> {
         let (stem, ending) = split(path);
-        if let Some(photo) = self.by_stem.get(stem).copied() {
-            let (shoot, name) = self.now(photo).await?;
-            return Ok((shoot.clone(), self.as_spelled(&shoot, [split(&name).0, ending].concat())));
+        if let Some(photo) = self.photo_of(stem).await? {
+            let name = self.as_spelled(&photo.shoot, [split(&photo.name).0, ending].concat());
+            return Ok(Label { name, ..photo });
         }
         let (shoot, name) = self.by_its_folder(path).await?;
         let owner =
             self.owners.entry((shoot.clone(), split(&name).0.to_vec())).or_insert_with(|| stem.to_vec());
-        Ok((shoot, if owner == stem { name } else { path.to_vec() }))
+        Ok(Label { shoot, name: if owner == stem { name } else { path.to_vec() }, is_guest: false })
     }
 
-    /// Whether the file at `path` is a guest, or belongs to one.
-    pub fn is_guest(&self, path: &[u8]) -> bool {
-        self.by_stem.get(split(path).0).is_some_and(|photo| photo.is_guest)
+    /// The label under which the shoot of the file at `path` already lists this content.
+    pub async fn listed(&mut self, path: &[u8], content: Hash) -> Result<Option<Label>, Failure> {
+        let label = self.of(path).await?;
+        let names = self.names_in(&label.shoot, content).await?;
+        // Many sidecars are equal, so only a photo is known by its content alone.
+        let of_photo = || names.iter().find(|name| last_name(name) == last_name(path)).or(names.first());
+        let name =
+            names.iter().find(|name| **name == label.name).or_else(|| of_photo().filter(|_| is_frame(path)));
+        Ok(name.map(|name| Label { name: name.clone(), ..label }))
+    }
+
+    /// Adds a file of this round that the library had already, so that its sidecars follow it.
+    pub fn note_recognised(&mut self, file: Neighbour) {
+        self.recognised.entry(split(&file.path).0.to_vec()).or_insert(file);
+    }
+
+    async fn photo_of(&mut self, stem: &[u8]) -> Result<Option<Label>, Failure> {
+        let recorded = self.by_stem.get(stem).copied();
+        let is_more_original = |new: &&Neighbour| {
+            recorded.is_none_or(|old| {
+                old.presence != Presence::There || Kind::of(&new.path) < Kind::of(&old.path)
+            })
+        };
+        let photo = self.recognised.get(stem).filter(is_more_original).or(recorded);
+        let Some(photo) = photo.cloned() else { return Ok(None) };
+        let (shoot, name) = self.now(&photo).await?;
+        Ok(Some(Label { shoot, name, is_guest: photo.is_guest }))
     }
 
     async fn by_its_folder(&mut self, path: &[u8]) -> Result<(String, Vec<u8>), Failure> {
-        let mut named = ancestors(path).filter(|folder| !is_year_or_month(folder));
-        if let Some(folder) = named.clone().find(|folder| self.by_folder.contains_key(folder)) {
-            let name = path[self.name_offset(folder)..].to_vec();
-            return Ok((self.shoot_of(folder).await?, name));
-        }
-        if let Some((job, shoot)) =
-            ancestors(path).chain([&b""[..]]).find_map(|folder| self.jobs.get_key_value(folder))
-        {
-            return Ok((shoot.clone(), path[job.len() + usize::from(!job.is_empty())..].to_vec()));
-        }
-        Ok(match named.next_back() {
-            Some(folder) => {
-                // There is a "Wedding" in every year.
-                let name =
-                    Some(last_name(folder)).filter(|name| name.first().is_some_and(u8::is_ascii_digit));
-                (
-                    String::from_utf8_lossy(name.unwrap_or(folder)).replace('/', " "),
-                    path[folder.len() + 1..].to_vec(),
-                )
+        for folder in ancestors(path).filter(|folder| !is_year_or_month(folder)) {
+            if self.by_folder.contains_key(folder) {
+                let name = path[self.name_offset(folder)..].to_vec();
+                return Ok((self.shoot_of(folder).await?, name));
             }
-            None => (LOOSE.to_owned(), path.to_vec()),
-        })
+            if let Some(shoot) = self.new_jobs.shoot_of(folder) {
+                return Ok((shoot.to_owned(), path[folder.len() + 1..].to_vec()));
+            }
+        }
+        let (job, proposal) = self.job_of(path);
+        let name = path[job.len() + usize::from(!job.is_empty())..].to_vec();
+        let shoot = if is_year_or_month(job) { proposal } else { self.new_jobs.name(job, proposal).await? };
+        Ok((shoot, name))
+    }
+
+    /// The folder of the job that `path` is in, and the shoot that its name proposes.
+    fn job_of<'p>(&self, path: &'p [u8]) -> (&'p [u8], String) {
+        let mut folders = ancestors(path).chain([&b""[..]]);
+        if let Some(imported) = folders.find_map(|folder| Some((folder, self.jobs.get(folder)?.clone()))) {
+            return imported;
+        }
+        let Some(job) = ancestors(path).rfind(|folder| !is_year_or_month(folder)) else {
+            return (b"", LOOSE.to_owned());
+        };
+        // There is a "Wedding" in every year.
+        let dated = Some(last_name(job)).filter(|name| name.first().is_some_and(u8::is_ascii_digit));
+        (job, String::from_utf8_lossy(dated.unwrap_or(job)).replace('/', " "))
     }
 
     /// Where the name begins in the path of a new file in `folder`. Beside `Web/a.jpg` it is `Web/b.jpg`, however much later it comes.
@@ -191,9 +245,14 @@ impl<'a> Origins<'a> {
     }
 
     async fn name_in(&mut self, shoot: &str, file: &Neighbour) -> Result<Option<Vec<u8>>, Failure> {
+        let names = self.names_in(shoot, file.content.hash).await?;
+        Ok(names.iter().find(|name| **name == file.name).or(names.first()).cloned())
+    }
+
+    async fn names_in(&mut self, shoot: &str, content: Hash) -> Result<&[Vec<u8>], Failure> {
         if let Entry::Vacant(slot) = self.shoots.entry(shoot.to_owned()) {
             let names = slot.insert(HashMap::new());
-            let Some(view) = shoot_called(self.engine, shoot).await? else { return Ok(None) };
+            let Some(view) = shoot_called(self.engine, shoot).await? else { return Ok(&[]) };
             let (shown, leaving) = (shown(&view), leaving(&self.engine.store));
             let listing = Listing::of(self.engine, &view, Vec::new()).await?;
             for listed in listing.files(|roll, place| shown(roll, place) && !leaving.has(roll, place)) {
@@ -202,8 +261,7 @@ impl<'a> Origins<'a> {
                     .insert((shoot.to_owned(), listed.path.to_ascii_lowercase()), listed.path.to_vec());
             }
         }
-        let names = self.shoots[shoot].get(&file.content.hash);
-        Ok(names.and_then(|names| names.iter().find(|name| **name == file.name).or(names.first())).cloned())
+        Ok(self.shoots[shoot].get(&content).map_or(&[], Vec::as_slice))
     }
 
     /// A template may have changed the case of an ending.

@@ -30,7 +30,7 @@ use crate::ingest::damage::{Damage, Structure};
 use crate::ingest::flaws::FlawFinder;
 use crate::lookup::custody::{Custody, custody, is_recoverable};
 use crate::originals::check::differs_on_drive;
-use crate::sqlite;
+use crate::sqlite::{self, SnapshotError};
 use crate::walk::why_unreadable;
 use crate::watches::{WatchState, WatchedFolder};
 
@@ -66,9 +66,11 @@ impl Round<'_> {
         let has_only_arrivals = self.watched.is_some()
             && self.scan.changed.iter().all(|path| self.scan.record(path).is_none())
             && files(&self.scan.recorded).all(|(_, file)| file.doubt.is_none());
-        let unread = Vec::from_iter(due.extract_if(.., |path| {
+        let arrivals = Vec::from_iter(due.extract_if(.., |path| {
             has_only_arrivals && is_frame(path) && self.scan.stat(path).is_some_and(|stat| stat.bytes > 0)
         }));
+        let (familiar, unread) = self.split_off_familiar(arrivals).await?;
+        due.extend(familiar);
         self.read(&due, &snapshots).await?;
         let sound = Arc::new(self.sound_contents().await?);
         let mut next = self.snapshot(&sound).await?;
@@ -107,6 +109,30 @@ impl Round<'_> {
             .await?;
         recorded.iter().for_each(|next| self.settling.0.retain(|path, _| !next.done.contains(path)));
         Ok(recorded)
+    }
+
+    /// Divides new photos into those that the library may have, as after a job was moved here, and the others. The first are read
+    /// before they are stored, because their content decides their shoot.
+    async fn split_off_familiar(&self, photos: Vec<Path>) -> Result<(Vec<Path>, Vec<Path>), Failure> {
+        if photos.is_empty() || self.one_shoot().is_some() {
+            return Ok((Vec::new(), photos));
+        }
+        let drive = self.drive.clone();
+        let scan = Arc::clone(&self.scan);
+        let split = move |folder: &Folder| {
+            let mut familiar = Vec::new();
+            let mut others = Vec::new();
+            for path in photos {
+                let bytes = scan.stat(&path).unwrap_or_default().bytes;
+                let may_be_known = folder.store().has_file_of_length(bytes)?;
+                match may_be_known.then(|| Content::read_head(&drive.at(&path))) {
+                    Some(Ok(head)) if folder.store().has_file_like(bytes, head)? => familiar.push(path),
+                    _ => others.push(path),
+                }
+            }
+            Ok((familiar, others))
+        };
+        self.folder.with(split).await
     }
 
     pub fn fail(&mut self, path: &[u8], why: Notice) {
@@ -256,10 +282,14 @@ fn read_file(
     mut copy: Option<PathBuf>,
 ) -> Result<Option<(Reading, Option<PathBuf>)>, Notice> {
     let (at, seen) = (drive.at(path), scan.stat(path).unwrap_or_default());
+    let failure = |error| notice!("{}. {}", Notice::of_error(&error), last_kept(scan.record(path)));
     if copy.is_none() && !is_frame(path) && sqlite::is_database(&at) {
-        copy = snapshots
-            .take(&at, seen)
-            .map_err(|error| notice!("{}. {}", Notice::of_error(&error), last_kept(scan.record(path))))?;
+        copy = match snapshots.take(&at, seen) {
+            Err(SnapshotError::Changed) => return Ok(None),
+            taken => taken.map_err(failure)?,
+        };
+    } else if scan.locks.contains(path) && is_unchanged(&at, seen) {
+        return Err(failure(SnapshotError::Unreadable));
     }
     let examined = examine(copy.as_ref().unwrap_or(&at), path).map(|(content, is_flawed, is_blank)| {
         Reading { file: item_at(&at, content, seen), is_flawed, is_blank, is_known: false, is_stored: false }

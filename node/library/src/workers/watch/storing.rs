@@ -3,21 +3,22 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use safelight_common::{Content, Failure, blocking, notice};
-use safelight_core::files::split;
+use safelight_core::files::{Rank, split};
 use safelight_folders::settling::Reading;
 use safelight_folders::snapshot::Snapshot;
-use safelight_folders::tree::{Path, Tree, ancestors, apply, files, is_frame, on_disk, parent, path_of};
+use safelight_folders::tree::{Path, Tree, apply, files, is_frame, on_disk, path_of};
 use safelight_platform::fs::times::Times;
 use safelight_platform::path::portable;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Presence};
 
-use super::origin::{Neighbour, Origins};
+use super::new_jobs::{NewFile, NewJobs};
+use super::origin::{Label, Neighbour, Origins};
 use super::round::{Round, is_unchanged};
 use crate::archive;
 use crate::checkout::folder::Folder;
 use crate::folders::import::stored;
-use crate::folders::other_jobs::is_year_or_month;
+use crate::folders::other_jobs::{is_year_or_month, job_of};
 use crate::ingest::ingest_files;
 use crate::ingest::listed::Listed;
 use crate::ingest::options::Options;
@@ -31,6 +32,15 @@ struct Arrival {
     path: Path,
     source: Source,
     is_guest: bool,
+}
+
+/// The records that tell where a round's files belong.
+struct Surroundings {
+    neighbours: Vec<Neighbour>,
+    /// The new photos whose content lies elsewhere in this folder. Each is a file of its own, with edits of its own.
+    copies: HashSet<Path>,
+    /// Some of the files belong to no recorded photo.
+    has_new_stems: bool,
 }
 
 impl<'a> Round<'a> {
@@ -117,8 +127,10 @@ impl<'a> Round<'a> {
         if next.to_store.is_empty() {
             return Ok(false);
         }
-        let (neighbours, has_new_stems) = self.neighbours(next).await?;
-        let mut origins = Origins::new(&self.folder.library.engine, neighbours.iter());
+        let Surroundings { neighbours, copies, has_new_stems } = self.surroundings(next).await?;
+        let engine = &self.folder.library.engine;
+        let new_jobs = NewJobs::recognise(engine, self.new_files(next, &copies)).await?;
+        let mut origins = Origins::new(engine, neighbours.iter(), new_jobs);
         origins.reserve(neighbours.iter().filter(|file| file.presence != Presence::Removed));
         if self.watched.is_some() && has_new_stems {
             let top = self.drive.top.clone();
@@ -130,26 +142,21 @@ impl<'a> Round<'a> {
             })
             .await;
         }
+        self.label_known(next, &copies, &mut origins).await?;
         let mut by_shoot: BTreeMap<String, (Vec<Arrival>, Options)> = BTreeMap::new();
         for (path, saved_over) in &next.to_store {
             let read = self.settling.reading(path);
             if read.is_some_and(|read| read.is_stored) {
                 continue;
             }
-            let (shoot, name) = origins.of(path).await?;
+            let Label { shoot, name, is_guest } = origins.of(path).await?;
             let (arrivals, options) = by_shoot.entry(shoot).or_default();
-            let mut earlier =
-                self.scan.recorded.range(path.clone()..).take_while(|(key, _)| path_of(key) == &path[..]);
-            let parent = saved_over.or_else(|| earlier.find_map(|(_, item)| Some(item.file()?.hash)));
+            let parent = saved_over.or_else(|| self.earlier_at(path));
             options.parents.extend(parent.map(|before| (name.clone(), before)));
             options
                 .saved_over
                 .extend(read.zip(*saved_over).map(|(read, before)| ((name.clone(), read.file.hash), before)));
-            arrivals.push(Arrival {
-                path: path.clone(),
-                source: self.source(path, &name),
-                is_guest: origins.is_guest(path),
-            });
+            arrivals.push(Arrival { path: path.clone(), source: self.source(path, &name), is_guest });
         }
         for (shoot, (mut arrivals, options)) in by_shoot {
             arrivals.sort_by(|a, b| a.source.name_bytes().cmp(b.source.name_bytes()));
@@ -161,45 +168,93 @@ impl<'a> Round<'a> {
         Ok(true)
     }
 
-    /// The records that tell where the files belong, and whether that took more than their own folders. Notes the guests.
-    async fn neighbours(&mut self, next: &Snapshot) -> Result<(Vec<Neighbour>, bool), Failure> {
+    /// The content of a file that is or was recorded at `path`.
+    fn earlier_at(&self, path: &Path) -> Option<Hash> {
+        let mut records =
+            self.scan.recorded.range(path.clone()..).take_while(|(key, _)| path_of(key) == &path[..]);
+        records.find_map(|(_, item)| Some(item.file()?.hash))
+    }
+
+    /// The files to store that are no edits.
+    fn added<'n>(&self, next: &'n Snapshot) -> impl Iterator<Item = &'n Path> {
+        let added = next
+            .to_store
+            .iter()
+            .filter(|(path, before)| before.is_none() && self.scan.record(path).is_none());
+        added.map(|(path, _)| path)
+    }
+
+    /// The reading of a file whose content the library has.
+    fn known(&self, path: &[u8]) -> Option<&Reading> {
+        self.settling.reading(path).filter(|read| read.is_known && read.file.bytes > 0)
+    }
+
+    fn new_files(&self, next: &Snapshot, copies: &HashSet<Path>) -> Vec<NewFile> {
+        let new_file = |path: &Path| NewFile {
+            path: path.clone(),
+            source: self.source(path, path),
+            known: self.known(path).map(|read| Content::of_item(&read.file)),
+            is_copy: copies.contains(path),
+        };
+        self.added(next).map(new_file).collect()
+    }
+
+    async fn surroundings(&self, next: &Snapshot) -> Result<Surroundings, Failure> {
         let mut tree = self.scan.recorded.clone();
-        let stems: HashSet<_> = files(&tree).map(|(path, _)| split(path).0).collect();
-        let jobs: HashSet<Path> = next
-            .to_store
-            .iter()
-            .filter(|(path, _)| !stems.contains(split(path).0))
-            .map(|(path, _)| job_of(path).to_vec())
-            .collect();
-        let new = next
-            .to_store
-            .iter()
-            .filter(|(path, _)| self.watched.is_none() && is_frame(path) && self.scan.record(path).is_none());
-        let guests = Vec::from_iter(new.filter_map(|(path, _)| {
-            Some((
-                path,
-                self.settling.reading(path).filter(|read| read.is_known && read.file.bytes > 0)?.clone(),
-            ))
-        }));
-        let (contents, has_new_stems): (HashSet<Hash>, _) =
-            (guests.iter().map(|(_, read)| read.file.hash).collect(), !jobs.is_empty());
+        let is_live = |(_, file): &(&Path, &FileItem)| file.presence != Presence::Removed;
+        let stems: HashSet<_> = files(&tree).filter(is_live).map(|(path, _)| split(path).0).collect();
+        let with_new_stems = next.to_store.iter().filter(|(path, _)| !stems.contains(split(path).0));
+        let jobs: HashSet<Path> = with_new_stems.map(|(path, _)| job_of(path).to_vec()).collect();
+        let has_new_stems = !jobs.is_empty();
+        let photos = Vec::from_iter(self.added(next).filter(|path| is_frame(path)));
+        let known =
+            Vec::from_iter(photos.iter().filter_map(|path| Some((*path, self.known(path)?.file.hash))));
+        let contents = known.iter().map(|(_, content)| *content).collect();
         tree.extend(self.folder.with(move |folder| records_of(folder, &jobs, &contents)).await?);
         apply(&mut tree, next.edits.clone());
-        // A second copy of a photo is a file of its own, with edits of its own.
+
+        // Once a whole job has left, new photos at its path may be another client's.
+        let live_jobs: HashSet<_> = files(&tree).filter(is_live).map(|(path, _)| job_of(path)).collect();
+        let mut ended_jobs: HashSet<_> = photos.iter().map(|path| job_of(path)).collect();
+        ended_jobs.retain(|job| !live_jobs.contains(job) && !is_year_or_month(job));
+        let neighbours = files(&tree)
+            .filter(|(key, _)| !ended_jobs.contains(job_of(path_of(key))))
+            .map(|(key, file)| Neighbour::new(path_of(key), on_disk(file).unwrap_or(file)));
         let mut here: HashSet<Hash> =
             files(&tree).filter_map(|(_, file)| Some(on_disk(file)?.hash)).collect();
-        let mut all = Vec::from_iter(
-            files(&tree).map(|(key, file)| Neighbour::new(path_of(key), on_disk(file).unwrap_or(file))),
-        );
-        for (path, read) in guests.into_iter().filter(|(_, read)| here.insert(read.file.hash)) {
-            let shoots = shoots_with(&self.folder.library.engine, Content::of_item(&read.file)).await?;
-            if let Some((shoot, _)) = shoots.into_iter().filter(|(_, is_readable)| *is_readable).min() {
-                let file = FileItem { shoot, name: path.clone(), is_guest: true, ..read.file };
-                all.push(Neighbour::new(path, &file));
-                self.settling.note(path, Some(Reading { file, is_stored: true, ..read }));
+        let copies = known.into_iter().filter(|(_, content)| !here.insert(*content));
+        Ok(Surroundings {
+            neighbours: neighbours.collect(),
+            copies: copies.map(|(path, _)| path.clone()).collect(),
+            has_new_stems,
+        })
+    }
+
+    /// Notes the new files that need no storing: those that their job's shoot lists, and the working folder's guests.
+    async fn label_known(
+        &mut self,
+        next: &Snapshot,
+        copies: &HashSet<Path>,
+        origins: &mut Origins<'_>,
+    ) -> Result<(), Failure> {
+        // A sidecar that is put back by hand is stored, so that it becomes the latest version again.
+        let is_put_back = |path: &Path| !is_frame(path) && self.earlier_at(path).is_some();
+        let added = self.added(next).filter(|path| !copies.contains(*path) && !is_put_back(path));
+        let mut known = Vec::from_iter(added.filter_map(|path| Some((path, self.known(path)?.clone()))));
+        known.sort_by_key(|(path, _)| Rank::of(path));
+        for (path, read) in known {
+            let mut label = origins.listed(path, read.file.hash).await?;
+            if label.is_none() && self.watched.is_none() && is_frame(path) {
+                let shoots = shoots_with(&self.folder.library.engine, Content::of_item(&read.file)).await?;
+                let readable = shoots.into_iter().filter(|(_, is_readable)| *is_readable).min();
+                label = readable.map(|(shoot, _)| Label { shoot, name: path.clone(), is_guest: true });
             }
+            let Some(Label { shoot, name, is_guest }) = label else { continue };
+            let file = FileItem { shoot, name, is_guest, ..read.file };
+            origins.note_recognised(Neighbour::new(path, &file));
+            self.settling.note(path, Some(Reading { file, is_stored: true, ..read }));
         }
-        Ok((all, has_new_stems))
+        Ok(())
     }
 
     /// Notes of each file that it is stored, or why it is not.
@@ -269,9 +324,4 @@ fn records_of(folder: &Folder, jobs: &HashSet<Path>, contents: &HashSet<Hash>) -
         queue.extend(below.into_iter().filter(|path| !is_year_or_month(job_of(path))));
     }
     Ok(tree)
-}
-
-/// The outermost folder above a file that has a name of its own.
-fn job_of(path: &[u8]) -> &[u8] {
-    ancestors(path).rfind(|folder| !is_year_or_month(folder)).unwrap_or(parent(path))
 }

@@ -21,7 +21,7 @@ use super::catalogs::is_paused;
 use super::gathered::Gathered;
 use super::losses::LossCheck;
 use super::round::Round;
-use super::{misplaced, other_drives};
+use super::{misplaced, moved_jobs, other_drives};
 use crate::checkout::drive::{Drive, as_path};
 use crate::checkout::folder::{Folder, Within};
 use crate::checkout::origins::own_history;
@@ -234,7 +234,7 @@ impl Watcher {
         self.report_departures(&drive, &scan).await?;
         self.settling.observe(&scan, self.now_ms(), timing().file_settled.as_millis() as u64);
         let (mut due, scan) = (self.settling.due(&scan), Arc::new(scan));
-        due.retain(|path| scan.stat(path).is_some_and(|stat| !is_paused(stat, scan.record(path))));
+        due.retain(|path| !is_paused(&scan, path));
         let due = self.gather(&drive, &scan, due).await;
         let has_read = !due.is_empty();
         if has_read {
@@ -257,6 +257,7 @@ impl Watcher {
         let is_unsettled = self.settling.0.values().any(|pending| !pending.is_settled);
         self.waits = is_unsettled || next.as_ref().is_none_or(|next| !next.edits.is_empty() || has_read);
         if let Some(next) = &next {
+            moved_jobs::note_leaving(&self.folder, &scan, next);
             self.note_damage(next).await?;
         }
         self.report(&drive, &scan, &next.map(|next| next.done).unwrap_or_default(), course).await;

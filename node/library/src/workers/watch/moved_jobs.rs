@@ -1,0 +1,199 @@
+//! Ends the question about missing files where the journal answers it: the job was moved to another protected folder of this
+//! computer, or another studio that protects the same share or drive has freed, moved or removed it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use safelight_common::{Failure, Signal, timing};
+use safelight_engine::tasks::{Job, Next, Worker};
+use safelight_folders::history::History;
+use safelight_folders::lineage::id;
+use safelight_folders::scan::Scan;
+use safelight_folders::snapshot::Snapshot;
+use safelight_folders::tree::{Path, Tree, ancestors, bare, files, is_frame, is_missing, last_name};
+use safelight_folders::wanted::accept;
+use safelight_proto::id::{Hash, HistoryId};
+use safelight_proto::journal::{FileItem, Item, Presence};
+use safelight_store::db::jobs::Past;
+
+use crate::checkout::folder::Folder;
+use crate::checkout::origins::history_path;
+use crate::context::Library;
+use crate::folders::other_jobs::job_of;
+
+/// The pause after a run is so many times as long as the run.
+const PAUSE_FACTOR: u32 = 30;
+
+/// For each history, the past of the paths that have ever had one of the missing contents.
+type Keys = BTreeMap<HistoryId, BTreeMap<Path, Past>>;
+
+/// Notes the files that `next` has recorded as missing because they left. Files are also missing after a recovery or on a
+/// replaced drive, and a copy elsewhere must not keep those from being restored.
+pub fn note_leaving(folder: &Folder, scan: &Scan, next: &Snapshot) {
+    let is_recorded = |path: &&Path| next.edits.get(*path).and_then(Option::as_ref).is_some_and(is_missing);
+    let left = Vec::from_iter(scan.gone().map(|(path, _)| path).filter(is_recorded).cloned());
+    if !left.is_empty() {
+        folder.shared.seen_leaving.lock().extend(left);
+        folder.library.watches.recorded.raise();
+    }
+}
+
+pub struct MovedJobs {
+    library: Arc<Library>,
+}
+
+impl MovedJobs {
+    pub fn new(library: &Arc<Library>) -> Self {
+        Self { library: Arc::clone(library) }
+    }
+}
+
+impl Worker for MovedJobs {
+    const JOB: Job = Job { name: "moved-jobs", activity: "following jobs that you moved" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.library.engine.store.journal_changed(), &self.library.watches.recorded]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        for folder in Folder::all(&self.library) {
+            if !folder.shared.seen_leaving.lock().is_empty() {
+                folder.with(accept_moves).await?;
+            }
+        }
+        Ok(Next::OnChange)
+    }
+
+    fn pause(cost: Duration) -> Duration {
+        timing().pause(timing().folder_pause, cost * PAUSE_FACTOR)
+    }
+}
+
+/// Blocks.
+fn accept_moves(folder: &Folder) -> Result<(), Failure> {
+    // A checkout holds the lock for long, and a drive that hangs for ever. Either ends with a change that runs this again.
+    let Some(_alone) = folder.shared.lock.try_lock_for(timing().file_settled) else { return Ok(()) };
+    let mut seen = folder.shared.seen_leaving.lock().clone();
+    let absent = absent_near(folder, &seen)?;
+    let answered = BTreeSet::from_iter(seen.extract_if(.., |path| !absent.contains_key(path)));
+    folder.shared.seen_leaving.lock().retain(|path| !answered.contains(path));
+
+    let keys = folder.store().keys_with(&files(&absent).map(|(_, file)| file.hash).collect())?;
+    let copies = copies_elsewhere(folder, &keys)?;
+    let removed = removed_by_others(folder, &keys, &absent)?;
+    let is_explained = |path: &Path, file: &FileItem| {
+        // Many sidecars are equal, so they need their name, too.
+        let is_copy = |copy: &Path| is_frame(path) || last_name(copy) == last_name(path);
+        let has_copy = copies.get(&file.hash).is_some_and(|copies| copies.iter().any(is_copy));
+        seen.contains(path)
+            && file.doubt.is_none()
+            && file.other.is_none()
+            && (has_copy || removed.contains_key(path))
+    };
+    // A job counts only as a whole. If it was deleted by accident, a restore must also bring the photos that are in a portfolio.
+    let mut jobs = BTreeSet::from_iter(files(&absent).map(|(path, _)| job_of(path)));
+    for (path, _) in files(&absent).filter(|(path, file)| !is_explained(path, file)) {
+        jobs.remove(job_of(path));
+    }
+    if jobs.is_empty() {
+        return Ok(());
+    }
+    let mut records = records_of_jobs(folder, &absent, &jobs)?;
+    let freed =
+        Tree::from_iter(records.extract_if(.., |path, _| removed.get(path) == Some(&Presence::Freed)));
+    let mut edits = accept(&records);
+    edits.extend(
+        files(&freed).map(|(path, file)| (path.clone(), Some(Item::File(bare(file, Presence::Freed))))),
+    );
+    folder.record(&edits)
+}
+
+/// The missing files and folders in the folders that lead to `paths`. Blocks.
+fn absent_near(folder: &Folder, paths: &BTreeSet<Path>) -> Result<Tree, Failure> {
+    let mut absent = Tree::new();
+    for within in BTreeSet::from_iter(paths.iter().flat_map(|path| ancestors(path).chain([&b""[..]]))) {
+        let (records, _) = folder.store().recorded_in(folder.id, within)?;
+        absent.extend(
+            records.into_iter().filter(|(_, item)| is_missing(item) || matches!(item, Item::Awaited(_))),
+        );
+    }
+    Ok(absent)
+}
+
+/// The `absent` files of `jobs`, with the folders and links that left along with them. Blocks.
+fn records_of_jobs(folder: &Folder, absent: &Tree, jobs: &BTreeSet<&[u8]>) -> Result<Tree, Failure> {
+    let (own, others): (Vec<_>, Vec<_>) = files(absent).partition(|(path, _)| jobs.contains(job_of(path)));
+    let emptied = BTreeSet::from_iter(own.iter().flat_map(|(path, _)| ancestors(path)));
+    let still_needed = BTreeSet::from_iter(others.iter().flat_map(|(path, _)| ancestors(path)));
+    let mut records = folder.recorded(|path, item| {
+        let has_left_along = emptied.contains(path) || jobs.contains(job_of(path));
+        matches!(item, Item::Awaited(_)) && has_left_along && !still_needed.contains(path)
+    })?;
+    records.extend(own.into_iter().map(|(path, file)| (path.clone(), Item::File(file.clone()))));
+    Ok(records)
+}
+
+/// The `absent` files whose removal another studio has accepted in its history of the same folder, each as freed or removed.
+///
+/// That studio has found the same files at the same paths, and has not fetched them, which would give them their ids. It must
+/// have removed them since this computer last saw the folder. Otherwise its folder is only a copy. Blocks.
+fn removed_by_others(
+    folder: &Folder,
+    keys: &Keys,
+    absent: &Tree,
+) -> Result<BTreeMap<Path, Presence>, Failure> {
+    let engine = &folder.library.engine;
+    let mut removed = BTreeMap::new();
+    if folder
+        .state()?
+        .place
+        .is_none_or(|place| !place.is_share && place.drive.as_path() == engine.home.mount())
+    {
+        return Ok(removed);
+    }
+    let since_ms = folder.shared.seen_before_ms.load(Ordering::Relaxed);
+    let is_other = |history: &History| history.studio != engine.me && keys.contains_key(&history.id);
+    for history in folder.store().histories(is_other, usize::MAX)? {
+        let recent = history.moments.iter().filter(|mark| mark.time_ms >= since_ms);
+        let recent = BTreeSet::from_iter(recent.map(|mark| mark.id));
+        for (path, own) in files(absent) {
+            let Some(past) = keys[&history.id].get(path) else { continue };
+            let mut states = past.iter().filter_map(|(_, item)| item.as_ref()?.file());
+            let has_found = states.any(|file| file.hash == own.hash && id(file) != id(own));
+            let Some((_, last)) = past.last().filter(|(moment, _)| has_found && recent.contains(moment))
+            else {
+                continue;
+            };
+            let presence = last.as_ref().and_then(Item::file).map_or(Presence::Removed, |file| file.presence);
+            if matches!(presence, Presence::Freed | Presence::Removed) {
+                removed.insert(path.clone(), presence);
+            }
+        }
+    }
+    Ok(removed)
+}
+
+/// The paths at which this computer's other protected folders have the contents in `keys`, or edits of them. Blocks.
+fn copies_elsewhere(folder: &Folder, keys: &Keys) -> Result<BTreeMap<Hash, Vec<Path>>, Failure> {
+    let me = folder.library.engine.me;
+    let others =
+        Folder::all(&folder.library).into_iter().filter(|other| other.id != folder.id && other.is_here());
+    let others = Vec::from_iter(others.map(|other| history_path(&other.path)));
+    let histories =
+        folder.store().histories(|history| history.studio == me && others.contains(&history.folder), 0)?;
+    // A folder that was added again has a new history, and only the last is current.
+    let current = BTreeMap::from_iter(histories.iter().map(|history| (&history.folder, history.id)));
+    let mut copies = BTreeMap::<_, Vec<_>>::new();
+    for (path, past) in current.values().filter_map(|history| keys.get(history)).flatten() {
+        let states = Vec::from_iter(past.iter().map(|(_, item)| item.as_ref().and_then(Item::file)));
+        if states.last().copied().flatten().is_some_and(|file| file.presence == Presence::There) {
+            states
+                .into_iter()
+                .flatten()
+                .for_each(|file| copies.entry(file.hash).or_default().push(path.clone()));
+        }
+    }
+    Ok(copies)
+}

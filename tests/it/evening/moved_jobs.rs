@@ -1,0 +1,101 @@
+//! Jobs that move between protected folders.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+
+use super::laptop;
+use crate::support::folders::{until_files, until_recorded};
+use crate::support::photos::{one, write};
+use crate::support::{Cluster, column, fs, tree, warns};
+use crate::words;
+
+const PHOTOS: u64 = 8;
+
+/// A laptop whose working folder has the card Smith with sidecars, and a protected photo drive.
+struct Desk {
+    cluster: Cluster,
+    work: PathBuf,
+    smith: PathBuf,
+    drive: PathBuf,
+}
+
+impl Desk {
+    fn new() -> Self {
+        let cluster = laptop();
+        let [work, drive, card] = ["work", "Photos", "card"].map(|name| cluster.place(name));
+        fs::create_dir_all(&drive).expect("a folder");
+        cluster.ask("studio", &words!["config", "working.folder", work]).done();
+        cluster.ask("studio", &words!["naming", "set", "2026-06-13 {shoot}/{stem}{ext}"]).done();
+        cluster.ask("studio", &words!["watch", "add", drive, "--shoot-per-folder"]).done();
+        (1..=PHOTOS).for_each(|at| drop(one(&card, &format!("DCIM/100CANON/{at}.CR3"), at, 50_000)));
+        cluster.ingest("studio", &card, "Smith");
+        let smith = work.join("2026-06-13 Smith");
+        (1..=PHOTOS).for_each(|at| write(&smith, &format!("{at}.xmp"), b"three stars"));
+        until_files(&cluster, "Smith", 2 * PHOTOS);
+        until_recorded(&cluster, "studio", &work, &format!("2026-06-13 Smith/{PHOTOS}.xmp"));
+        Self { cluster, work, smith, drive }
+    }
+
+    /// Waits until the job's last file is in the history of the drive, and nothing is asked or at risk.
+    fn until_calm(&self, job: &str) -> Value {
+        until_recorded(&self.cluster, "studio", &self.drive, &format!("{job}/{PHOTOS}.xmp"));
+        self.cluster.until("studio", "all is well", |status| {
+            let working = self.cluster.ask("studio", &words!["working"]).json();
+            status["verdict"] == "safe" && !warns(status, "missing") && working["files"] == 0
+        })
+    }
+}
+
+fn copy_photo(from: &Path, to: &Path, number: u64) {
+    for name in [format!("{number}.CR3"), format!("{number}.xmp")] {
+        write(to, &name, &fs::read(from.join(&name)).expect("readable"));
+    }
+}
+
+#[test]
+fn a_job_that_moves_to_the_photo_drive_stays_one_shoot_and_is_not_missed() {
+    for job in ["2026/2026-06-13 Smith", "Clients/Smith", "Anna and Ben"] {
+        let desk = Desk::new();
+        let moved = desk.drive.join(job);
+        fs::create_dir_all(moved.parent().expect("a parent")).expect("a folder");
+        fs::rename(&desk.smith, &moved).expect("moved");
+        let status = desk.until_calm(job);
+        assert_eq!(column(&status["shoots"], "name"), ["Smith"], "{job}");
+        assert_eq!(status["shoots"][0]["files"], 2 * PHOTOS, "{job}");
+        assert_eq!(status["shoots"][0]["files_without_original"].as_u64().unwrap_or(0), 0, "{job}");
+        desk.cluster.ask("studio", &words!["working", "restore"]).done();
+        assert!(tree(&desk.work).keys().all(|path| path.to_string_lossy().starts_with('.')), "{job}");
+
+        write(&moved, "Final/print.jpg", b"an export, months later");
+        until_files(&desk.cluster, "Smith", 2 * PHOTOS + 1);
+    }
+}
+
+#[test]
+fn a_job_that_is_copied_file_by_file_and_then_deleted_has_moved() {
+    let desk = Desk::new();
+    let moved = desk.drive.join("Smith");
+    copy_photo(&desk.smith, &moved, 1);
+    until_recorded(&desk.cluster, "studio", &desk.drive, "Smith/1.xmp");
+    (2..=PHOTOS).for_each(|at| copy_photo(&desk.smith, &moved, at));
+    until_recorded(&desk.cluster, "studio", &desk.drive, &format!("Smith/{PHOTOS}.xmp"));
+    fs::remove_dir_all(&desk.smith).expect("deleted");
+    let status = desk.until_calm("Smith");
+    assert_eq!(column(&status["shoots"], "name"), ["Smith"]);
+    assert_eq!(status["shoots"][0]["files"], 2 * PHOTOS);
+}
+
+#[test]
+fn a_job_that_was_deleted_by_accident_comes_back_with_the_photos_that_are_in_a_portfolio() {
+    let desk = Desk::new();
+    let before = tree(&desk.smith);
+    (1..=3).for_each(|at| copy_photo(&desk.smith, &desk.drive.join("Portfolio"), at));
+    until_files(&desk.cluster, "Portfolio", 6);
+    fs::remove_dir_all(&desk.smith).expect("deleted");
+    desk.cluster.until("studio", "she is asked", |status| warns(status, "16 files are missing"));
+    write(&desk.drive, "Portfolio/later.jpg", b"a later change of the journal");
+    until_recorded(&desk.cluster, "studio", &desk.drive, "Portfolio/later.jpg");
+    desk.cluster.ask("studio", &words!["working", "restore"]).done();
+    assert_eq!(tree(&desk.smith), before);
+}
