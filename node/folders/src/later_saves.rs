@@ -8,19 +8,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Item, Presence};
 
+use crate::lineage::id;
 use crate::tree::{Edits, Path, Tree, ancestors, bare, file_at, files, last_name, package};
+
+/// The contents that a studio has ever recorded at each path, each with the id of its file. Needed only for the [`differences`].
+pub type Past = BTreeMap<(Path, Hash), u64>;
 
 /// One studio's knowledge of the folder.
 pub struct Side<'a> {
     /// See [`crate::view::latest`].
     pub tree: &'a Tree,
-    /// The contents that it has ever recorded at each path. Needed only for the [`differences`].
-    pub past: &'a BTreeSet<(Path, Hash)>,
+    pub past: &'a Past,
 }
 
 impl Side<'_> {
     fn has_had(&self, path: &Path, file: &FileItem) -> bool {
-        self.past.contains(&(path.clone(), file.hash))
+        self.past.contains_key(&(path.clone(), file.hash))
     }
 }
 
@@ -41,12 +44,11 @@ pub fn later_saves(own: &Side<'_>, theirs: &Side<'_>) -> Edits {
         only_own.partition(|(path, file)| theirs.has_had(path, file));
     let moved_by_own = BTreeSet::from_iter(unseen.iter().map(|(path, file)| (file.hash, last_name(path))));
     let is_later = |(path, file): &(&Path, &FileItem)| match own.tree.get(*path).map(Item::file) {
-        _ if own.has_had(path, file) => false,
         Some(Some(mine)) if mine.presence != Presence::Freed => {
-            theirs.has_had(path, mine) || file.modified_ns > mine.modified_ns
+            file.modified_ns > mine.modified_ns || theirs.has_had(path, mine) && !own.has_had(path, file)
         }
         Some(_) => false,
-        None => !moved_by_own.contains(&(file.hash, last_name(path))),
+        None => !own.has_had(path, file) && !moved_by_own.contains(&(file.hash, last_name(path))),
     };
     let mut later = BTreeMap::from_iter(differences(theirs.tree, own.tree).filter(is_later));
 
@@ -59,9 +61,9 @@ pub fn later_saves(own: &Side<'_>, theirs: &Side<'_>) -> Edits {
     later.retain(|path, _| package(path).is_none());
     later.extend(differences(theirs.tree, own.tree).filter(|(path, _)| is_replaced(path)));
 
-    let contents = BTreeSet::from_iter(later.values().map(|file| file.hash));
+    let ids = BTreeSet::from_iter(later.values().map(|file| id(file)));
     let moved =
-        seen_by_both.iter().filter(|(path, file)| package(path).is_none() && contents.contains(&file.hash));
+        seen_by_both.iter().filter(|(path, file)| ids.contains(&theirs.past[&((*path).clone(), file.hash)]));
     let outdated = differences(own.tree, theirs.tree).filter(|(path, _)| is_replaced(path));
     let mut edits = Edits::from_iter(moved.copied().chain(outdated).map(|(path, _)| (path.clone(), None)));
     for (path, file) in later {
@@ -106,11 +108,8 @@ mod tests {
     /// Both studios have seen `common`, and then each its own state.
     fn merged(common: Files<'_>, own: Files<'_>, theirs: Files<'_>) -> Tree {
         let past = |now: Files<'_>| {
-            common
-                .iter()
-                .chain(now)
-                .map(|(path, content)| (path.as_bytes().to_vec(), Hash([*content; 32])))
-                .collect()
+            let states = [tree(common), tree(now)];
+            states.iter().flat_map(files).map(|(path, file)| ((path.clone(), file.hash), id(file))).collect()
         };
         let mut result = tree(own);
         let edits = later_saves(

@@ -294,3 +294,30 @@ fn a_job_that_one_studio_frees_on_a_share_is_not_missed_on_the_other() {
         cluster.until(node, "she is asked", |status| warns(status, "6 files are missing"));
     }
 }
+
+#[test]
+fn a_restore_includes_later_work_also_if_the_two_protect_the_share_at_different_levels() {
+    let Some(mut office) = Office::new() else { return };
+    let on_desk = office.cluster.place("desk/NAS/Jobs");
+    let whole_share = office.cluster.place("road/Photos");
+    protect_on(&office.cluster, "laptop", &whole_share);
+    office.studio_mount = None;
+    write(&office.served, "Adams/1.xmp", b"five stars, from the laptop");
+    until_recorded(&office.cluster, "laptop", &whole_share, "Jobs/Adams/1.xmp");
+    let restored = |office: &Office, node: &str, folder: &Path| {
+        let back = tempfile::tempdir().expect("a folder");
+        office.cluster.ask(node, &words!["restore", "--folder", folder, "--to", back.path().to_owned()]);
+        tree(back.path())
+    };
+    office.cluster.until("studio", "it has the edit", |_| {
+        restored(&office, "studio", &on_desk) == tree(&office.served)
+    });
+
+    office.laptop_mount = None;
+    office.studio_mount = Share::serving(&office.cluster.place("server"), office.cluster.place("desk/NAS"));
+    write(&office.served, "Adams/2.xmp", b"one star, from the desk");
+    let latest = tree(&office.cluster.place("server"));
+    office
+        .cluster
+        .until("laptop", "it has the edit", |_| restored(&office, "laptop", &whole_share) == latest);
+}

@@ -215,7 +215,10 @@ fn a_catalog_that_was_moved_out_counts_from_its_next_edit() {
     fs::remove_dir_all(pictures.join("Lightroom")).expect("moved");
     write(&point, "Jobs/Catalog/Main.lrcat", b"Tuesday");
     cluster.until("studio", "it is named", |status| named(status) == ["Catalog/Main.lrcat"]);
+    // With a protected folder, the drive is the owner's, and so is the other catalog.
     cluster.ask("studio", &words!["watch", "add", point.join("Jobs/Catalog"), "--shoot-per-folder"]).done();
+    cluster.until("studio", "the other is named", |status| named(status) == ["Of a colleague/Other.lrcat"]);
+    cluster.ask("studio", &words!["watch", "leave-out"]).done();
     cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
 }
 
@@ -230,6 +233,31 @@ fn a_catalog_that_was_exported_with_its_job_counts() {
     write(&point, "Jobs/Travel/Travel.lrcat", b"edits on the road");
     let _studio = protect_with_search(&mut cluster, &jobs);
     cluster.until("studio", "it is named", |status| named(status) == ["Travel/Travel.lrcat"]);
+}
+
+#[test]
+fn new_raws_and_catalogs_beside_a_protected_folder_count() {
+    let mut cluster = Cluster::easily_safe();
+    let Some((point, _drive)) = photo_drive(&cluster) else { return };
+    let top = point.join("Jobs");
+    write(&top, "2026/Okafor/1.jpg", b"a photo");
+    for number in 1..=3 {
+        write(&top, &format!("2027/Smith/{number}.NEF"), &vec![number; 5000 + usize::from(number)]);
+        write(&top, &format!("Downloads/{number}.jpg"), &vec![number; 6000 + usize::from(number)]);
+    }
+    write(&top, "Lightroom/Trip.lrcat", b"never protected");
+    // This catalog is as the library has it, but for its log.
+    let catalog = b"SQLite format 3\0 and its pages";
+    write(&top, "Open/Main.lrcat", catalog);
+    write(&top, "Open/Main.lrcat-wal", b"three edits");
+    write(&cluster.place("card"), "Main.lrcat", catalog);
+    cluster.ingest("studio", &cluster.place("card"), "Catalog");
+    let _studio = protect_with_search(&mut cluster, &top.join("2026"));
+    cluster.until("studio", "they are named", |status| {
+        let mut all = named(status);
+        all.sort_unstable();
+        all == ["2027/Smith", "Lightroom/Trip.lrcat", "Open/Main.lrcat"]
+    });
 }
 
 #[test]

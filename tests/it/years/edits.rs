@@ -128,6 +128,23 @@ fn gathered_edits_leave_for_who_waits_and_in_the_stated_time_though_editing_goes
     editing.end();
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn gathered_edits_leave_when_their_drive_is_unplugged() {
+    let (cluster, _) = studio_and_friend();
+    let point = cluster.place("media/T7");
+    let Some(drive) = crate::trees::Plugged::at(&point, &cluster.place("image"), "ext4") else { return };
+    let work = point.join("Work");
+    cluster.ask("studio", &words!["config", "working.folder", work]).done();
+    let mut editing = Editing::begin(&cluster, &work);
+    editing.until_gathered(&cluster);
+    editing.end();
+    drop(drive);
+    cluster
+        .until("studio", "the edit has left", |status| !status.to_string().contains("only on this computer"));
+    assert_eq!(listed(&cluster), &editing.before | &hashes(["brighter"]));
+}
+
 #[test]
 fn a_gathered_edit_that_cannot_be_read_is_told_of() {
     let (mut cluster, work) = studio_and_friend();

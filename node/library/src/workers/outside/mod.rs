@@ -255,6 +255,7 @@ fn survey(
     let name = drive_id.clone().unwrap_or_else(|| top.display().to_string());
     let mut gaps = library.backlog.gaps(&inlet(&name));
     let is_home = home().is_some_and(|home| home == top);
+    let protected = recorded_tops(store)?;
     let search = Search {
         is_home,
         // The home folder is never unplugged.
@@ -263,7 +264,8 @@ fn survey(
         shoots,
         vanished: VanishedPhotos::recent(store, wall_millis()),
         // A card's own verdict accounts for its camera folders. A photo drive can have those, too, so the rest is searched.
-        covered: covered.iter().cloned().chain(recorded_tops(store)?).chain(made_by_cameras(top)).collect(),
+        covered: covered.iter().chain(&protected).cloned().chain(made_by_cameras(top)).collect(),
+        protected,
         reported: gaps.keys().map(PathBuf::from).collect(),
         exclusions: Exclusions::new(&WatchSettings::of(store).patterns_of(top)).unwrap_or_default(),
     };

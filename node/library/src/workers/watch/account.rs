@@ -125,7 +125,7 @@ impl Watcher {
                 course.tally.count(Fate::Waiting, 1);
                 course.new_files += 1;
                 continue;
-            } else if self.gathered.of(path).is_some() {
+            } else if self.gathered.of(path).is_some_and(|save| save.stat == stat) {
                 continue;
             } else if is_overdue && pending.reading.is_some() && package(path).is_some() {
                 Some(under_way(IN_PACKAGE))

@@ -11,9 +11,10 @@ use std::sync::Arc;
 
 use safelight_common::{Failure, Notice, blocking, wall_millis};
 use safelight_folders::disk::Stat;
+use safelight_folders::history::History;
 use safelight_folders::scan::{Scan, is_work};
 use safelight_folders::tree::{Edits, Path, ancestors, is_within, last_name, package, parent, path_of};
-use safelight_proto::journal::Item;
+use safelight_proto::journal::FileItem;
 use safelight_store::db::backlog::{Gap, Inlet, Sample};
 
 use super::watcher::Watcher;
@@ -45,6 +46,7 @@ impl Watcher {
         if vanished.is_empty() {
             return Ok(());
         }
+        let vanished = self.folder.with(move |folder| unrecorded_elsewhere(folder, vanished)).await?;
         let at = drive.clone();
         let moved = self.moved_within(scan);
         let departures = self.folder.with(move |folder| {
@@ -172,24 +174,18 @@ impl Watcher {
         let pending = self.settling.0.iter().filter(|(path, _)| is_work(path));
         let seen =
             pending.filter_map(|(path, pending)| Some((path, pending.stat.filter(|stat| stat.bytes > 0)?)));
-        let mut files = Vec::from_iter(seen.map(|(path, stat)| (path.clone(), stat.modified_ns)));
+        let sample = |(path, stat): (&Path, Stat)| Sample {
+            path: path.clone(),
+            bytes: stat.bytes,
+            modified_ns: stat.modified_ns,
+        };
+        let mut files = Vec::from_iter(seen.map(sample));
         let check = move |folder: &Folder| {
-            let me = folder.library.engine.me;
-            let store = folder.store();
-            let histories =
-                store.histories(|history| history.studio != me && history.subject.is_folder(), 0)?;
-            files.extend(
-                folder.state()?.pending_samples.into_iter().map(|sample| (sample.path, sample.modified_ns)),
-            );
-            for (path, modified_ns) in files {
-                let earliest_ns = modified_ns.saturating_sub(TIME_TOLERANCE_NS);
-                let is_as_recent =
-                    |item: &Item| item.file().is_some_and(|file| file.modified_ns >= earliest_ns);
-                let mut is_stored = false;
-                for history in &histories {
-                    is_stored |= store.has_ever_had(history.id, &path, is_as_recent)?;
-                }
-                if !is_stored {
+            files.extend(folder.state()?.pending_samples);
+            let histories = of_other_studios(folder)?;
+            for file in files {
+                let earliest_ns = file.modified_ns.saturating_sub(TIME_TOLERANCE_NS);
+                if !was_recorded(folder, &histories, &file.path, |saved| saved.modified_ns >= earliest_ns)? {
                     return Ok(false);
                 }
             }
@@ -197,6 +193,41 @@ impl Watcher {
         };
         self.folder.with(check).await
     }
+}
+
+/// Drops the files that another studio has recorded at their paths, as after a drive has been there and back. Blocks.
+fn unrecorded_elsewhere(folder: &Folder, files: Vec<Sample>) -> Result<Vec<Sample>, Failure> {
+    let histories = of_other_studios(folder)?;
+    let mut unrecorded = Vec::new();
+    for file in files {
+        if !was_recorded(folder, &histories, &file.path, |saved| {
+            is_same(&file, saved.bytes, saved.modified_ns)
+        })? {
+            unrecorded.push(file);
+        }
+    }
+    Ok(unrecorded)
+}
+
+/// Blocks.
+fn of_other_studios(folder: &Folder) -> Result<Vec<History>, Failure> {
+    let me = folder.library.engine.me;
+    Ok(folder.store().histories(|history| history.studio != me && history.subject.is_folder(), 0)?)
+}
+
+/// Whether any of the `histories` has ever had a `wanted` file at `path`. Blocks.
+fn was_recorded(
+    folder: &Folder,
+    histories: &[History],
+    path: &[u8],
+    wanted: impl Fn(&FileItem) -> bool,
+) -> Result<bool, Failure> {
+    for history in histories {
+        if folder.store().has_ever_had(history.id, path, |item| item.file().is_some_and(&wanted))? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Reports that a `job` outside the protected folders has left the drive or home folder `top` while it had this `gap`.

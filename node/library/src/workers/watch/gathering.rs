@@ -103,6 +103,22 @@ impl Watcher {
         }
     }
 
+    /// The folder cannot be scanned, so no further edit is worth waiting for. Only a scan renews the gaps of the gathered edits,
+    /// so they are ended here.
+    pub async fn send_gathered_now(&mut self) {
+        if self.unsent.is_none() {
+            self.gathered.force(Instant::now());
+            self.send_if_due().await;
+        }
+        let backlog = &self.folder.library.backlog;
+        let mut gaps = backlog.gaps(&self.folder.inlet());
+        if self.gathered.saves().is_empty()
+            && gaps.extract_if(.., |_, gap| gap.reason.code() == ONLY_HERE).count() > 0
+        {
+            backlog.report(vec![(self.folder.inlet(), gaps)]).await;
+        }
+    }
+
     async fn send(&mut self) -> Result<(), Failure> {
         while !self.gathered.saves().is_empty() {
             let (saves, mut settling) = (self.gathered.oldest(), Settling::default());

@@ -159,6 +159,7 @@ pub async fn keep(folder: Folder, subject: WatchTarget, watched: Option<WatchedF
         let cost = match watcher.round().await {
             Ok(cost) => cost,
             Err(failure) => {
+                watcher.send_gathered_now().await;
                 watcher.report_if_stuck(watcher.pace.patience, watcher.report_trouble(failure.message)).await;
                 (watcher.within, watcher.waits, watcher.pace.rescan) =
                     (None, false, Instant::now() + timing().folder_rescan);

@@ -1,15 +1,15 @@
 //! Recognises the owner's catalogs outside the protected folders. Each edit changes a catalog's content, so it is known only by its
-//! file name, or by the jobs beside it.
+//! file name, or by its drive.
 
 use std::path::Path;
 
 use safelight_folders::tree::last_name;
-use safelight_platform::fs::times::Times;
 use safelight_platform::path::portable;
 use safelight_store::StoreError;
 
 use super::super::fingerprint::{RECENT, age};
 use super::{NewWork, Run};
+use crate::checkout::drive::stat;
 
 /// Whether it is the database of a Lightroom or Capture One catalog.
 pub fn is_catalog(file: &Path) -> bool {
@@ -22,22 +22,29 @@ fn has_extension(path: &Path, wanted: &str) -> bool {
 
 impl Run<'_> {
     /// Returns `None` unless the catalog is in use, since archives are full of old copies. It also needs a name that the library has had,
-    /// or a folder that `has_jobs`, as Lightroom's "Export as Catalog" makes.
+    /// or a drive with the owner's jobs.
     pub(super) fn work_in_catalog(
         &mut self,
         catalog: &Path,
-        has_jobs: bool,
+        is_on_owners_drive: bool,
     ) -> Result<Option<NewWork>, StoreError> {
-        let is_recent =
-            catalog.symlink_metadata().is_ok_and(|meta| age(Times::at(catalog, &meta).modified_ns) < RECENT);
+        let Ok(stat) = stat(catalog) else { return Ok(None) };
+        let is_recent = age(stat.modified_ns) < RECENT;
         let is_ours = self.search.reported.contains(catalog)
             || is_recent
-                && (has_jobs || self.search.store.has_ever_had_name(last_name(&portable(catalog)))?);
+                && (is_on_owners_drive
+                    || self.search.store.has_ever_had_name(last_name(&portable(catalog)))?);
         if !is_ours {
             return Ok(None);
         }
         let mut new_work = NewWork::default();
         self.count_new(catalog, &[catalog.to_owned()], is_catalog, &mut new_work)?;
+        // While it is open, its edits are only in its log.
+        if stat.has_log {
+            new_work.files = 1;
+            new_work.mark = stat.modified_ns as u64;
+            new_work.is_settled = true;
+        }
         let folder = catalog.ancestors().skip(1).find(|above| !has_extension(above, "cocatalog"));
         // The home folder is never protected as a whole.
         new_work.folder_to_protect =

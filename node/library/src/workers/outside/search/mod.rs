@@ -4,6 +4,7 @@
 //! That is enough to raise a gap. Nothing is cleared or erased because of it. All of this blocks.
 
 mod catalogs;
+mod new_jobs;
 
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
@@ -83,6 +84,8 @@ pub struct Search<'a> {
     pub store: &'a Store,
     pub shoots: &'a ShootNames,
     pub vanished: VanishedPhotos,
+    /// This computer's protected folders.
+    pub protected: Vec<PathBuf>,
     /// Folders that are not searched.
     pub covered: BTreeSet<PathBuf>,
     /// The jobs that had new work at the last search. They are compared in full, however old that work is by now.
@@ -125,6 +128,7 @@ impl Search<'_> {
         let mut sampler = Sampler::default();
         let mut found = BTreeMap::new();
         let mut catalogs = Vec::new();
+        let mut with_new_raws = Vec::new();
         let is_covered = top.ancestors().any(|above| self.covered.contains(above));
         let mut queue = VecDeque::from_iter((!is_covered).then(|| top.to_owned()));
         for _ in 0..MAX_FOLDERS {
@@ -148,6 +152,9 @@ impl Search<'_> {
                 continue;
             }
             catalogs.extend(listing.files.iter().filter(|path| is_catalog(path)).cloned());
+            with_new_raws.extend(
+                (!is_home && new_jobs::has_new_raws(&folder, &listing.files)).then(|| folder.clone()),
+            );
             if self.takes_sample {
                 sampler.add(&folder, listing.files);
             }
@@ -155,17 +162,19 @@ impl Search<'_> {
                 queue.extend(listing.folders);
             }
         }
-        for folder in run.beside(&found) {
-            let new_work = run.new_work(&folder, is_picture)?;
-            found.extend((new_work.files > 0).then_some((folder, new_work)));
+        // Any other drive may be a client's or a colleague's.
+        let is_owners = !found.is_empty() || self.protected.iter().any(|folder| folder.starts_with(top));
+        with_new_raws.retain(|_| is_owners);
+        for folder in run.beside(&found).into_iter().chain(with_new_raws) {
+            if !folder.ancestors().any(|above| above != top && found.contains_key(above)) {
+                let new_work = run.new_work(&folder, is_picture)?;
+                found.extend((new_work.files > 0).then_some((folder, new_work)));
+            }
         }
         catalogs
             .retain(|catalog| !catalog.ancestors().any(|above| above != top && found.contains_key(above)));
-        let jobs = Vec::from_iter(found.keys().cloned());
         for catalog in catalogs {
-            let folder = catalog.parent().filter(|folder| *folder != top);
-            let has_jobs = folder.is_some_and(|folder| jobs.iter().any(|job| job.starts_with(folder)));
-            found.extend(run.work_in_catalog(&catalog, has_jobs)?.map(|new_work| (catalog, new_work)));
+            found.extend(run.work_in_catalog(&catalog, is_owners)?.map(|new_work| (catalog, new_work)));
         }
         let sample = sampler.finish(found.keys(), self.store, run.readings)?;
         Ok(Jobs { found, is_complete: !run.is_late(), sample })
