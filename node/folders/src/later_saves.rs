@@ -9,10 +9,24 @@ use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Item, Presence};
 
 use crate::lineage::id;
-use crate::tree::{Edits, Path, Tree, ancestors, bare, file_at, files, last_name, package};
+use crate::names::beside;
+use crate::tree::{Edits, Path, Tree, ancestors, bare, file_at, files, is_frame, last_name, package};
 
-/// The contents that a studio has ever recorded at each path, each with the id of its file. Needed only for the [`differences`].
-pub type Past = BTreeMap<(Path, Hash), u64>;
+/// Two systems may round the date of one file differently.
+const DATE_TOLERANCE_NS: i64 = 2_000_000_000;
+
+/// The contents that a studio has ever recorded at each path. Needed only for the [`differences`] of the two trees.
+pub type Past = BTreeMap<(Path, Hash), Sighting>;
+
+#[derive(Debug, Clone, Copy)]
+pub struct Sighting {
+    /// The file's [`id`], which stays when it is moved or edited.
+    pub id: u64,
+    /// When it was first recorded there.
+    pub since_ms: u64,
+    /// The latest date that it had there.
+    pub modified_ns: i64,
+}
 
 /// One studio's knowledge of the folder.
 pub struct Side<'a> {
@@ -22,8 +36,21 @@ pub struct Side<'a> {
 }
 
 impl Side<'_> {
+    fn sighting(&self, path: &Path, file: &FileItem) -> Option<Sighting> {
+        self.past.get(&(path.clone(), file.hash)).copied()
+    }
+
     fn has_had(&self, path: &Path, file: &FileItem) -> bool {
-        self.past.contains_key(&(path.clone(), file.hash))
+        self.sighting(path, file).is_some()
+    }
+
+    /// When each of these files came to its path, by content and name.
+    fn arrivals<'f>(
+        &self,
+        files: impl Iterator<Item = (&'f Path, &'f FileItem)>,
+    ) -> BTreeMap<(Hash, &'f [u8]), u64> {
+        let since_ms = |path, file| self.sighting(path, file).map_or(0, |sighting| sighting.since_ms);
+        files.map(|(path, file)| ((file.hash, last_name(path)), since_ms(path, file))).collect()
     }
 }
 
@@ -39,18 +66,32 @@ pub fn differences<'a>(one: &'a Tree, other: &'a Tree) -> impl Iterator<Item = (
 
 /// The edits that give `own` the work that only `theirs` has seen.
 pub fn later_saves(own: &Side<'_>, theirs: &Side<'_>) -> Edits {
-    let only_own = differences(own.tree, theirs.tree);
-    let (seen_by_both, unseen): (Vec<_>, Vec<_>) =
-        only_own.partition(|(path, file)| theirs.has_had(path, file));
-    let moved_by_own = BTreeSet::from_iter(unseen.iter().map(|(path, file)| (file.hash, last_name(path))));
-    let is_later = |(path, file): &(&Path, &FileItem)| match own.tree.get(*path).map(Item::file) {
-        Some(Some(mine)) if mine.presence != Presence::Freed => {
-            file.modified_ns > mine.modified_ns || theirs.has_had(path, mine) && !own.has_had(path, file)
-        }
-        Some(_) => false,
-        None => !own.has_had(path, file) && !moved_by_own.contains(&(file.hash, last_name(path))),
+    let only_own = || differences(own.tree, theirs.tree);
+    let only_theirs = || differences(theirs.tree, own.tree);
+    // If each has a file at a path where the other never saw it, it was moved. The studio that found it later has the new path.
+    let own_arrivals = own.arrivals(only_own().filter(|(path, file)| !theirs.has_had(path, file)));
+    let their_arrivals = theirs.arrivals(only_theirs().filter(|(path, file)| !own.has_had(path, file)));
+    let is_found_later_by_them = |path: &Path, file: &FileItem| {
+        let key = (file.hash, last_name(path));
+        their_arrivals.get(&key) > own_arrivals.get(&key)
     };
-    let mut later = BTreeMap::from_iter(differences(theirs.tree, own.tree).filter(is_later));
+
+    let mut later =
+        BTreeMap::from_iter(only_theirs().filter(|(path, file)| match own.tree.get(*path).map(Item::file) {
+            Some(Some(mine)) if mine.presence != Presence::Freed => {
+                let has_left = theirs.has_had(path, mine) || is_found_later_by_them(path, mine);
+                match own.sighting(path, file) {
+                    // An earlier content counts only if it was saved again.
+                    Some(earlier) => {
+                        file.modified_ns
+                            > mine.modified_ns.max(earlier.modified_ns.saturating_add(DATE_TOLERANCE_NS))
+                    }
+                    None => has_left || file.modified_ns > mine.modified_ns,
+                }
+            }
+            Some(_) => false,
+            None => is_found_later_by_them(path, file),
+        }));
 
     // A package is taken whole from the studio that saw it last.
     let mut packages = BTreeSet::from_iter(later.keys().filter_map(|path| package(path)));
@@ -59,13 +100,26 @@ pub fn later_saves(own: &Side<'_>, theirs: &Side<'_>) -> Edits {
     packages.retain(|name| their_dates.get(name) >= own_dates.get(name));
     let is_replaced = |path: &[u8]| package(path).is_some_and(|name| packages.contains(name));
     later.retain(|path, _| package(path).is_none());
-    later.extend(differences(theirs.tree, own.tree).filter(|(path, _)| is_replaced(path)));
+    later.extend(only_theirs().filter(|(path, _)| is_replaced(path)));
 
     let ids = BTreeSet::from_iter(later.values().map(|file| id(file)));
-    let moved =
-        seen_by_both.iter().filter(|(path, file)| ids.contains(&theirs.past[&((*path).clone(), file.hash)]));
-    let outdated = differences(own.tree, theirs.tree).filter(|(path, _)| is_replaced(path));
-    let mut edits = Edits::from_iter(moved.copied().chain(outdated).map(|(path, _)| (path.clone(), None)));
+    let contents = BTreeSet::from_iter(later.iter().map(|(path, file)| (file.hash, last_name(path))));
+    let mut edits = Edits::new();
+    for (path, file) in only_own() {
+        let sighting = theirs.sighting(path, file);
+        let has_successor = sighting.is_some_and(|sighting| ids.contains(&sighting.id))
+            || contents.contains(&(file.hash, last_name(path)));
+        if has_successor || is_replaced(path) {
+            edits.insert(path.clone(), None);
+        } else if later.contains_key(path) && sighting.is_none() && is_frame(path) {
+            // Nothing shows that their photo is an edit of this one.
+            let is_free = |other: &[u8]| {
+                [own.tree, theirs.tree].iter().all(|tree| !tree.contains_key(other))
+                    && !edits.contains_key(other)
+            };
+            edits.insert(beside(path, is_free), Some(Item::File(bare(file, Presence::There))));
+        }
+    }
     for (path, file) in later {
         edits.insert(path.clone(), Some(Item::File(bare(file, Presence::There))));
         let new_folders = ancestors(path).filter(|folder| !own.tree.contains_key(*folder));
@@ -73,7 +127,18 @@ pub fn later_saves(own: &Side<'_>, theirs: &Side<'_>) -> Edits {
             new_folders.filter_map(|folder| Some((folder.to_vec(), Some(theirs.tree.get(folder)?.clone())))),
         );
     }
+    remove_emptied_folders(own.tree, theirs.tree, &mut edits);
     edits
+}
+
+fn remove_emptied_folders(own: &Tree, theirs: &Tree, edits: &mut Edits) {
+    let left = edits.iter().filter(|(_, item)| item.is_none()).flat_map(|(path, _)| ancestors(path));
+    let mut emptied =
+        BTreeSet::from_iter(left.filter(|folder| !theirs.contains_key(*folder)).map(<[u8]>::to_vec));
+    for (path, _) in live(own).filter(|(path, _)| edits.get(*path).is_none_or(Option::is_some)) {
+        ancestors(path).for_each(|folder| _ = emptied.remove(folder));
+    }
+    edits.extend(emptied.into_iter().filter(|folder| own.contains_key(folder)).map(|folder| (folder, None)));
 }
 
 /// The latest date in each package.
@@ -107,9 +172,19 @@ mod tests {
 
     /// Both studios have seen `common`, and then each its own state.
     fn merged(common: Files<'_>, own: Files<'_>, theirs: Files<'_>) -> Tree {
+        // The studio with the highest content has recorded its state last.
         let past = |now: Files<'_>| {
-            let states = [tree(common), tree(now)];
-            states.iter().flat_map(files).map(|(path, file)| ((path.clone(), file.hash), id(file))).collect()
+            let time_ms = now.iter().map(|(_, content)| u64::from(*content)).max().unwrap_or(0);
+            let mut past = Past::new();
+            for (state, since_ms) in [(tree(now), time_ms), (tree(common), 0)] {
+                past.extend(files(&state).map(|(path, file)| {
+                    (
+                        (path.clone(), file.hash),
+                        Sighting { id: id(file), since_ms, modified_ns: file.modified_ns },
+                    )
+                }));
+            }
+            past
         };
         let mut result = tree(own);
         let edits = later_saves(
@@ -133,6 +208,30 @@ mod tests {
         ];
         assert_eq!(merged(&early, &early, &late), tree(&late));
         assert_eq!(merged(&early, &late, &early), tree(&late));
+    }
+
+    #[test]
+    fn a_job_that_was_renamed_before_the_other_studio_saw_it_comes_once() {
+        let early = [("new/1.NEF", 1), ("new/2.NEF", 2)];
+        let late = [("Miller/1.NEF", 1), ("Miller/2.NEF", 2), ("new/1.NEF", 3)];
+        assert_eq!(merged(&[], &early, &late), tree(&late));
+        assert_eq!(merged(&[], &late, &early), tree(&late));
+    }
+
+    #[test]
+    fn a_photo_that_the_other_studio_never_saw_is_not_replaced() {
+        assert_eq!(
+            merged(&[], &[("1.NEF", 1)], &[("1.NEF", 2)]),
+            tree(&[("1.NEF", 2), ("1 (other 2).NEF", 1)])
+        );
+    }
+
+    #[test]
+    fn a_stale_tree_does_not_undo_a_swap_of_names() {
+        let early = [("1.NEF", 1), ("2.NEF", 2)];
+        let late = [("1.NEF", 2), ("2.NEF", 1)];
+        assert_eq!(merged(&early, &late, &early), tree(&late));
+        assert_eq!(merged(&early, &early, &late), tree(&late));
     }
 
     #[test]

@@ -321,3 +321,42 @@ fn a_restore_includes_later_work_also_if_the_two_protect_the_share_at_different_
         .cluster
         .until("laptop", "it has the edit", |_| restored(&office, "laptop", &whole_share) == latest);
 }
+
+#[test]
+fn work_that_left_on_a_drive_still_counts_after_its_studio_is_lost() {
+    let mut cluster = Cluster::easily_safe();
+    let [point, image] = ["media/T7", "image"].map(|name| cluster.place(name));
+    let Some(drive) = Plugged::at(&point, &image, "ext4") else { return };
+    let jobs = point.join("Jobs");
+    protect(&cluster, &jobs);
+    drop(drive);
+    add_laptop(&mut cluster);
+    cluster.stop("studio");
+    let drive = Plugged::at(&point, &image, "ext4");
+    cluster.ask("laptop", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    until_recorded(&cluster, "laptop", &jobs, "Adams/3.CR3");
+    write(&jobs, "Adams/Main.lrcat.lock", b"");
+    write(&jobs, "Adams/Main.lrcat", b"today's edits");
+    cluster.until("laptop", "it has failed", |status| not_backed_up(status) == ["Main.lrcat"]);
+    drop(drive);
+    until_told(&cluster, "laptop", "before the latest changes were backed up");
+    cluster.start("studio");
+    cluster.introduce("studio", "laptop");
+    cluster.until("studio", "it has heard", |status| warns(status, "laptop has"));
+    cluster.stop("laptop");
+    cluster.until_away("studio", "laptop");
+    cluster.ask("studio", &words!["lost", "laptop"]).json();
+    until_told(&cluster, "studio", "saw changes in this folder");
+
+    let drive = Plugged::at(&point, &image, "ext4");
+    fs::remove_file(jobs.join("Adams/Main.lrcat.lock")).expect("closed");
+    until_recorded(&cluster, "studio", &jobs, "Adams/Main.lrcat");
+    cluster.until("studio", "it has scanned for the laptop", |_| {
+        cluster.said("studio").contains("scanned for another studio")
+    });
+    drop(drive);
+    cluster.until("studio", "the drive is no longer asked for", |status| {
+        let watched = cluster.ask("studio", &words!["watch", "list"]).done();
+        !watched["folders"][0]["last_seen"].is_null() && not_backed_up(status).is_empty()
+    });
+}

@@ -58,7 +58,7 @@ pub async fn restore_folders(
         let mut export = Export { tree: at.tree(engine).await?, at, below };
         export.announce(&studios, reporter);
         if let FolderChoice { folder: Some(_), from: None, as_of: None } = request.choice {
-            let twins = Twins::new(export.at.history.studio, &histories, &studios);
+            let twins = Twins::new(export.at.history.studio, &export.at.history.folder, &histories, &studios);
             export.tree = twins.complete(engine, export.tree, reporter).await?;
         }
         request.only.iter().try_for_each(|path| narrow(&mut export, path))?;

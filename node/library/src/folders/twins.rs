@@ -1,25 +1,29 @@
 //! Finds another studio's history of the same folder, so that a restore includes the work that only that studio has recorded.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::slice;
 
+use safelight_common::notice::terminal;
 use safelight_common::units::counted;
-use safelight_common::{Failure, Reporter, notice};
+use safelight_common::{Failure, Notice, Reporter, Step, notice};
 use safelight_engine::Engine;
 use safelight_folders::history::{History, folders_at};
-use safelight_folders::later_saves::{Past, Side, differences, later_saves, live};
+use safelight_folders::later_saves::{Past, Side, Sighting, differences, later_saves, live};
 use safelight_folders::lineage::id;
 use safelight_folders::tree::{
     Edits, Path, Tree, ancestors, apply, file_at, is_missing, join, last_name, missing, path_of,
 };
 use safelight_folders::view::{confined, latest};
-use safelight_proto::id::{HistoryId, NodeId};
-use safelight_proto::journal::{FileItem, Item};
+use safelight_proto::id::NodeId;
+use safelight_proto::journal::{FileItem, Item, Subject};
+use safelight_store::db::jobs::Keys;
 use safelight_store::{Store, StoreError};
 
 use super::refill::count;
 use super::{Studios, all};
 use crate::checkout::account::text;
 use crate::checkout::folder::Folder;
+use crate::checkout::origins::history_path;
 use crate::store::with_store;
 
 /// The number of files by which two histories are compared.
@@ -27,30 +31,26 @@ const SAMPLES: usize = 32;
 /// The number of subfolders that are compared with another studio's folder of their name.
 const MAX_NAMESAKES: usize = 8;
 
-/// The folders of one studio and its predecessors, and those of all other studios.
+/// The histories that a restore of one folder can draw on.
 pub struct Twins {
-    /// Each with its path.
-    own: BTreeMap<HistoryId, Path>,
-    /// Each with its last moment, and its studio's name.
+    /// The last name of the folder.
+    name: Path,
+    /// All folders of its studio, and of that studio's predecessors.
+    own: Vec<History>,
+    /// The folders of all other studios, each with its last moment and its studio's name.
     others: Vec<(History, u64, String)>,
 }
 
 impl Twins {
-    pub fn new(of: NodeId, histories: &[History], studios: &Studios) -> Self {
-        let is_own = |history: &History| {
-            history.studio == of || [of, history.studio].iter().all(|studio| studios.own.contains(studio))
+    pub fn new(studio: NodeId, folder: &[u8], histories: &[History], studios: &Studios) -> Self {
+        let is_own = |history: &&History| {
+            history.studio == studio || [studio, history.studio].iter().all(|one| studios.own.contains(one))
         };
-        let others = folders_at(histories.iter().filter(|history| !is_own(history)), u64::MAX);
+        let others = folders_at(histories.iter().filter(|history| !is_own(history)), u64::MAX).into_iter();
         Self {
-            own: histories
-                .iter()
-                .filter(|history| is_own(history))
-                .map(|history| (history.id, history.folder.clone()))
-                .collect(),
-            others: others
-                .into_iter()
-                .map(|(one, mark)| (one.clone(), mark.id, studios.name(one.studio)))
-                .collect(),
+            name: last_name(folder).to_vec(),
+            own: histories.iter().filter(is_own).cloned().collect(),
+            others: others.map(|(one, mark)| (one.clone(), mark.id, studios.name(one.studio))).collect(),
         }
     }
 
@@ -68,11 +68,17 @@ impl Twins {
     /// Applies the later saves to `tree`, and returns them. Blocks.
     fn merge(&self, store: &Store, tree: &mut Tree, reporter: &Reporter) -> Result<Edits, StoreError> {
         let mut all = Edits::new();
-        let own = Vec::from_iter(self.own.keys().copied());
         for (other, moment, studio) in &self.others {
-            let Some((overlap, theirs)) = self.same_folder(store, tree, other, *moment)? else { continue };
-            let own_past = past(store, &own, differences(&theirs, tree), &Overlap::default())?;
-            let their_past = past(store, &[other.id], differences(tree, &theirs), &overlap)?;
+            let Some((overlap, theirs)) = self.same_folder(store, tree, other, *moment)? else {
+                if last_name(&other.folder) == self.name && other.subject == Subject::Watched {
+                    reporter.notice(namesake_notice(studio, other));
+                }
+                continue;
+            };
+            let different = differences(&theirs, tree).chain(differences(tree, &theirs));
+            let keys = store.keys_with(&different.map(|(_, file)| file.hash).collect())?;
+            let own_past = past(&keys, &self.own, &Overlap::default());
+            let their_past = past(&keys, slice::from_ref(other), &overlap);
             let edits =
                 later_saves(&Side { tree, past: &own_past }, &Side { tree: &theirs, past: &their_past });
             let saves = edits.values().flatten().filter_map(Item::file).count() as u64;
@@ -98,27 +104,45 @@ impl Twins {
         other: &History,
         moment: u64,
     ) -> Result<Option<(Overlap, Tree)>, StoreError> {
-        let own = Vec::from_iter(self.own.keys().copied());
+        let their_history = slice::from_ref(other);
         let their_name = last_name(&other.folder);
+        let their_tree = |overlap: &Overlap| {
+            let all = latest(confined(store.tree(other.id, moment)?)).into_iter();
+            Ok::<_, StoreError>(Tree::from_iter(
+                all.filter_map(|(path, item)| Some((overlap.own_path(&path)?, item))),
+            ))
+        };
+        let is_own_name = |name: &[u8]| self.own.iter().any(|own| last_name(&own.folder) == name);
         let namesakes = tree
             .iter()
             .filter(|(path, item)| matches!(item, Item::Folder(_)) && last_name(path) == their_name);
         for in_own in [&Path::new()].into_iter().chain(namesakes.map(|(path, _)| path).take(MAX_NAMESAKES)) {
-            let Some(in_theirs) = found_at(store, &[other.id], tree, in_own)? else { continue };
+            let found = Found::in_histories(store, their_history, tree, in_own)?;
+            let has_name = !in_own.is_empty() || is_own_name(their_name);
+            // With the same name, its jobs may have been renamed before the other studio first saw it.
+            let top = found.below.or((has_name && found.is_anywhere).then(Path::new));
+            let Some(in_theirs) = top else { continue };
+            let has_name = if in_theirs.is_empty() { has_name } else { is_own_name(last_name(&in_theirs)) };
             let overlap = Overlap { in_own: in_own.clone(), in_theirs };
-            let theirs = latest(confined(store.tree(other.id, moment)?)).into_iter();
-            let theirs =
-                Tree::from_iter(theirs.filter_map(|(path, item)| Some((overlap.own_path(&path)?, item))));
+            let theirs = their_tree(&overlap)?;
             // An archive drive has most of a small folder, too. So the names have to agree, or the files both ways.
-            let name =
-                last_name(if overlap.in_theirs.is_empty() { &other.folder } else { &overlap.in_theirs });
-            let has_name = !in_own.is_empty() || self.own.values().any(|own| last_name(own) == name);
-            if has_name || found_at(store, &own, &theirs, b"")?.is_some() {
+            if has_name || Found::in_histories(store, &self.own, &theirs, b"")?.below.is_some() {
                 return Ok(Some((overlap, theirs)));
             }
         }
         Ok(None)
     }
+}
+
+fn namesake_notice(studio: &str, other: &History) -> Notice {
+    notice!(
+        "{} has a folder of this name with mostly other files, which are not included: {}. If it is the same folder, find its state \
+         with `{}`, and restore that too{}.",
+        studio,
+        text(&other.folder),
+        Step::History,
+        terminal(", with --from", "")
+    )
 }
 
 /// The path of one folder in two trees. It is empty where that folder is the top.
@@ -141,7 +165,7 @@ pub async fn await_later_saves(folder: &Folder, reporter: &Reporter) -> Result<(
     }
     let engine = &folder.library.engine;
     let (histories, studios) = all(engine).await?;
-    let twins = Twins::new(engine.me, &histories, &studios);
+    let twins = Twins::new(engine.me, &history_path(&folder.path), &histories, &studios);
     if twins.others.is_empty() {
         return Ok(());
     }
@@ -151,7 +175,9 @@ pub async fn await_later_saves(folder: &Folder, reporter: &Reporter) -> Result<(
         let recorded = folder.recorded(|_, _| true)?;
         let mut edits = twins.merge(folder.store(), &mut latest(recorded.clone()), &reporter)?;
         // Files that are in the folder stay as they are.
-        edits.retain(|path, _| recorded.get(path).is_none_or(is_missing));
+        edits.retain(|path, _| {
+            recorded.get(path).is_none_or(|item| is_missing(item) || matches!(item, Item::Awaited(_)))
+        });
         for (path, item) in &mut edits {
             let before = file_at(&recorded, path);
             let occupant = before.and_then(|file| file.other.clone());
@@ -169,44 +195,60 @@ pub async fn await_later_saves(folder: &Folder, reporter: &Reporter) -> Result<(
     folder.with(record).await
 }
 
-/// Returns the folder below which `histories` have found half of the files that `tree` has in `within`. A file that a studio has
-/// fetched keeps its id, and one that it has found gets a new one, which tells a shared folder from a copy that Safelight made. Blocks.
-fn found_at(
-    store: &Store,
-    histories: &[HistoryId],
-    tree: &Tree,
-    within: &[u8],
-) -> Result<Option<Path>, StoreError> {
-    let start = join(within, b"");
-    let all = live(tree).filter_map(|(path, file)| Some((path.strip_prefix(&start[..])?, file)));
-    let sample = BTreeMap::from_iter(all.clone().step_by(all.count() / SAMPLES + 1));
-    let keys = store.keys_with(&sample.values().map(|file| file.hash).collect())?;
-    let mut found = BTreeMap::<&[u8], BTreeSet<&[u8]>>::new();
-    for (key, states) in histories.iter().filter_map(|history| keys.get(history)).flatten() {
-        for top in ancestors(key).chain([&b""[..]]) {
-            let Some((path, own)) = sample.get_key_value(&key[join(top, b"").len()..]) else { continue };
-            let mut files = states.iter().filter_map(|(_, item)| item.as_ref()?.file());
-            if files.any(|file| file.hash == own.hash && id(file) != id(own)) {
-                found.entry(top).or_default().insert(path);
+/// Whether some histories have found half of a folder's files. A file that a studio has fetched keeps its id, and one that it has
+/// found gets a new one, which tells a shared folder from a copy that Safelight made.
+struct Found {
+    /// The folder below which they had their paths.
+    below: Option<Path>,
+    is_anywhere: bool,
+}
+
+impl Found {
+    /// Goes by a sample of the files that `tree` has in `within`. Blocks.
+    fn in_histories(
+        store: &Store,
+        histories: &[History],
+        tree: &Tree,
+        within: &[u8],
+    ) -> Result<Self, StoreError> {
+        let start = join(within, b"");
+        let all = live(tree).filter_map(|(path, file)| Some((path.strip_prefix(&start[..])?, file)));
+        let sample = Vec::from_iter(all.clone().step_by(all.count() / SAMPLES + 1));
+        let keys = store.keys_with(&sample.iter().map(|(_, file)| file.hash).collect())?;
+        let mut by_folder = BTreeMap::<&[u8], BTreeSet<&[u8]>>::new();
+        let mut anywhere = BTreeSet::new();
+        for (key, states) in histories.iter().filter_map(|history| keys.get(&history.id)).flatten() {
+            let files = states.iter().filter_map(|(_, item)| item.as_ref()?.file());
+            let is_here =
+                |own: &FileItem| files.clone().any(|file| file.hash == own.hash && id(file) != id(own));
+            for (path, _) in sample.iter().filter(|(_, own)| is_here(own)) {
+                anywhere.insert(*path);
+                if let Some(top) = ancestors(key).chain([&b""[..]]).find(|top| join(top, path) == *key) {
+                    by_folder.entry(top).or_default().insert(path);
+                }
+            }
+        }
+        let is_half = |paths: &BTreeSet<&[u8]>| 2 * paths.len() >= sample.len().max(1);
+        let below = by_folder.into_iter().find(|(_, paths)| is_half(paths)).map(|(top, _)| top.to_vec());
+        Ok(Self { below, is_anywhere: is_half(&anywhere) })
+    }
+}
+
+fn past(keys: &Keys, histories: &[History], overlap: &Overlap) -> Past {
+    let mut past = Past::new();
+    for (history, keys) in histories.iter().filter_map(|history| Some((history, keys.get(&history.id)?))) {
+        let times = BTreeMap::from_iter(history.moments.iter().map(|mark| (mark.id, mark.time_ms)));
+        for (key, states) in keys {
+            let Some(path) = overlap.own_path(path_of(key)) else { continue };
+            for (moment, file) in
+                states.iter().filter_map(|(moment, item)| Some((moment, item.as_ref()?.file()?)))
+            {
+                let since_ms = times.get(moment).copied().unwrap_or(history.began_ms);
+                let first = Sighting { id: id(file), since_ms, modified_ns: file.modified_ns };
+                let sighting = past.entry((path.clone(), file.hash)).or_insert(first);
+                sighting.modified_ns = sighting.modified_ns.max(file.modified_ns);
             }
         }
     }
-    Ok(found.into_iter().find(|(_, paths)| 2 * paths.len() >= sample.len()).map(|(top, _)| top.to_vec()))
-}
-
-/// The past of the contents of `files` in `histories`. Blocks.
-fn past<'a>(
-    store: &Store,
-    histories: &[HistoryId],
-    files: impl Iterator<Item = (&'a Path, &'a FileItem)>,
-    overlap: &Overlap,
-) -> Result<Past, StoreError> {
-    let keys = store.keys_with(&files.map(|(_, file)| file.hash).collect())?;
-    let mut past = Past::new();
-    for (key, states) in histories.iter().filter_map(|history| keys.get(history)).flatten() {
-        let Some(path) = overlap.own_path(path_of(key)) else { continue };
-        let files = states.iter().filter_map(|(_, item)| item.as_ref()?.file());
-        past.extend(files.map(|file| ((path.clone(), file.hash), id(file))));
-    }
-    Ok(past)
+    past
 }

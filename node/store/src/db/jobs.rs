@@ -19,6 +19,9 @@ const SHOOTS: TableDefinition<&str, u64> = TableDefinition::new("journal shoots"
 /// What a key has had, by the ids of moments in their order.
 pub type Past = Vec<(u64, Option<Item>)>;
 
+/// The pasts of some keys, by history.
+pub type Keys = BTreeMap<HistoryId, BTreeMap<Vec<u8>, Past>>;
+
 pub(super) struct JobIndex<'a> {
     contents: Table<'a, &'static [u8], ()>,
     shoots: Table<'a, &'static str, u64>,
@@ -56,13 +59,10 @@ impl Store {
     }
 
     /// The keys that have ever had one of these contents, by history.
-    pub fn keys_with(
-        &self,
-        contents: &BTreeSet<Hash>,
-    ) -> Result<BTreeMap<HistoryId, BTreeMap<Vec<u8>, Past>>> {
+    pub fn keys_with(&self, contents: &BTreeSet<Hash>) -> Result<Keys> {
         self.with_job_index(|read| {
             let (index, changes) = (read.open_table(CONTENTS)?, read.open_table(CHANGES)?);
-            let mut found: BTreeMap<HistoryId, BTreeMap<Vec<u8>, Past>> = BTreeMap::new();
+            let mut found = Keys::new();
             for hash in contents {
                 for (history, key) in keys_of(&index, hash)? {
                     found.entry(history).or_default().entry(key).or_default();

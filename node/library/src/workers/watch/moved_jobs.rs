@@ -14,9 +14,9 @@ use safelight_folders::scan::Scan;
 use safelight_folders::snapshot::Snapshot;
 use safelight_folders::tree::{Path, Tree, ancestors, bare, files, is_frame, is_missing, last_name};
 use safelight_folders::wanted::accept;
-use safelight_proto::id::{Hash, HistoryId};
+use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Item, Presence};
-use safelight_store::db::jobs::Past;
+use safelight_store::db::jobs::Keys;
 
 use crate::checkout::folder::Folder;
 use crate::checkout::origins::history_path;
@@ -25,9 +25,6 @@ use crate::folders::other_jobs::job_of;
 
 /// The pause after a run is so many times as long as the run.
 const PAUSE_FACTOR: u32 = 30;
-
-/// For each history, the past of the paths that have ever had one of the missing contents.
-type Keys = BTreeMap<HistoryId, BTreeMap<Path, Past>>;
 
 /// Notes the files that `next` has recorded as missing because they left. Files are also missing after a recovery or on a
 /// replaced drive, and a copy elsewhere must not keep those from being restored.

@@ -2,7 +2,9 @@
 
 use std::sync::atomic::Ordering;
 
-use safelight_common::{Failure, Notice, wall_millis};
+use safelight_common::notice::public;
+use safelight_common::units::plain;
+use safelight_common::{Failure, Notice, notice, wall_millis};
 use safelight_folders::scan::Scan;
 use safelight_folders::tree::{Edits, Path, ancestors, files, on_disk};
 use safelight_store::db::backlog::{Gap, Inlet};
@@ -187,6 +189,14 @@ impl Watcher {
         if let Some(why) = state.is_outdated.then_some(WAS_RESTORED).or(was_widened.then_some(WAS_EXCLUDED)) {
             ask_for_drive(&mut gaps, &path, why, 1, self.shoot());
         }
+        if let Some((studio, request)) = &coverage.orphaned {
+            let why = notice!(
+                "{} saw changes in this folder that were never backed up. If you still have its drive, plug it in",
+                public(&plain(studio))
+            );
+            gaps.entry(path.clone())
+                .or_insert(Gap { mark: Some(*request), ..file_gap(why.coded(UNPLUGGED), self.shoot()) });
+        }
         if !is_identified {
             let reason = Notice::from(HAS_NO_ID).coded(UNIDENTIFIED);
             gaps.entry(path.clone()).or_insert(file_gap(reason, self.shoot()));
@@ -225,13 +235,17 @@ impl Watcher {
         let earlier = gaps.extract_if(.., |at, gap| *at == path && request_of(gap).is_some()).next();
         let earlier_files =
             earlier.iter().filter(|(_, gap)| !gap.is_left_out).map(|(_, gap)| gap.files).sum();
-        // A scan of another drive with its name would clear the gaps of single files.
-        let has_gaps = gaps.values().any(|gap| !gap.is_left_out && gap.reason.code() != ONLY_HERE);
+        let is_open = |gap: &Gap| !gap.is_left_out && gap.reason.code() != ONLY_HERE;
+        // Such files are still pending, and may have failed only because the drive left while they were read.
+        let is_failed_file = |gap: &Gap| gap.mark.is_some() && gap.reason.code() != UNPLUGGED;
         let is_answered =
             |gap: &Gap| request_of(gap).is_some_and(|request| coverage.completed.contains(&request));
-        let is_stored = !has_gaps
+        let is_stored = gaps.values().all(|gap| !is_open(gap) || is_failed_file(gap))
             && earlier.as_ref().is_some_and(|(_, gap)| is_answered(gap))
             && self.is_stored_elsewhere().await.unwrap_or(false);
+        gaps.retain(|_, gap| !(is_stored && is_open(gap)));
+        // A scan of another drive with its name would clear the gaps of single files.
+        let has_gaps = gaps.values().any(is_open);
         // New work needs a new request: the earlier one may have been completed before it was saved.
         gaps.extend(earlier.filter(|_| !is_stored && new_files == 0));
         if new_files > 0 || has_gaps {

@@ -36,25 +36,25 @@ pub fn request_of(gap: &Gap) -> Option<u64> {
     gap.mark.filter(|_| [DRIVE_LEFT_EARLY, SHARE_LEFT_EARLY].contains(&gap.reason.to_string().as_str()))
 }
 
-/// Another studio that is in use.
 struct Studio {
     name: String,
+    /// It was lost or retired. Only its requests still count, since the drive with that work may have survived it.
+    has_left: bool,
     is_connected: bool,
     folders: SharedFolders,
 }
 
 fn other_studios(node: &Node) -> Vec<Studio> {
     let manifest = node.manifest();
-    let in_use = manifest
-        .members()
-        .iter()
-        .filter(|(id, member)| **id != node.id() && member.role == Role::Studio && !has_left(node, id));
-    let studios = in_use.map(|(id, _)| Studio {
+    let others =
+        manifest.members().iter().filter(|(id, member)| **id != node.id() && member.role == Role::Studio);
+    let studios = others.map(|(id, _)| Studio {
+        has_left: has_left(node, id),
         name: node.name_of(id),
         is_connected: node.is_near(id),
         folders: manifest.node(id).map(|info| info.shared_folders.clone()).unwrap_or_default(),
     });
-    studios.collect()
+    studios.filter(|studio| !studio.has_left || !studio.folders.requested.is_empty()).collect()
 }
 
 /// The other studios' mounts and completed scans of one of this studio's folders.
@@ -66,6 +66,8 @@ pub struct Coverage {
     pub is_live: bool,
     /// This studio's scan requests that another studio has completed.
     pub completed: BTreeSet<u64>,
+    /// The name and the request of a studio that has left with unstored work in this folder, until this studio has scanned it.
+    pub orphaned: Option<(String, u64)>,
 }
 
 impl Coverage {
@@ -75,12 +77,19 @@ impl Coverage {
         if studios.is_empty() {
             return Ok(Self::default());
         }
-        let names = folder.with(Fingerprints::of).await?.others;
+        let Fingerprints { own, others: names, .. } = folder.with(Fingerprints::of).await?;
+        let (former, studios): (Vec<_>, Vec<_>) = studios.into_iter().partition(|studio| studio.has_left);
+        let answered = shared_folders(&folder.library.engine).await?.completed;
+        let orphaned = former.into_iter().find_map(|studio| {
+            let open = studio.folders.requested.difference(&answered).find(|scan| Some(scan.folder) == own);
+            Some((studio.name, open?.request))
+        });
         let mounting = studios.iter().filter(|studio| !studio.folders.mounted.is_disjoint(&names));
         let best = mounting.max_by_key(|studio| studio.is_connected);
         let scans = studios.iter().flat_map(|studio| &studio.folders.completed);
         Ok(Self {
             mounted_on: best.map(|studio| studio.name.clone()),
+            orphaned,
             is_live: best.is_some_and(|studio| studio.is_connected),
             completed: scans.filter(|scan| names.contains(&scan.folder)).map(|scan| scan.request).collect(),
         })
