@@ -342,3 +342,31 @@ fn work_on_a_new_drive_with_the_old_name_counts_after_that_is_unplugged() {
         status["verdict"] == "safe" && status["shoots"].to_string().contains("Xu")
     });
 }
+
+#[test]
+fn a_job_that_takes_the_place_of_a_renamed_one_is_read_on_exfat_though_it_looks_the_same() {
+    let mut cluster = Cluster::easily_safe();
+    let point = cluster.place("media/T7");
+    let Some(_drive) = Plugged::at(&point, &cluster.place("image"), "exfat") else { return };
+    let copy_card = |content: u8| {
+        for number in 1..=3 {
+            let name = format!("untitled folder/{number}.NEF");
+            write(&point, &name, &[content, number].repeat(2000));
+            let photo = fs::File::options().write(true).open(point.join(name));
+            let date = SystemTime::UNIX_EPOCH + Duration::from_secs(1_700_000_000);
+            photo.and_then(|photo| photo.set_modified(date)).expect("dated");
+        }
+    };
+    copy_card(10);
+    cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
+    recorded(&cluster, &point);
+    cluster.stop("studio");
+    fs::rename(point.join("untitled folder"), point.join("Adams")).expect("renamed");
+    copy_card(20);
+    cluster.start("studio");
+    cluster.until("studio", "both jobs are in", |_| {
+        let back = tempfile::tempdir().expect("a folder");
+        cluster.ask("studio", &words!["restore", "--folder", point, "--to", back.path().to_owned()]);
+        tree(back.path()) == tree(&point)
+    });
+}

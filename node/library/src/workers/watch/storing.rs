@@ -1,16 +1,17 @@
 //! Gives the files of a round their shoots and names, and stores them.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::sync::atomic::Ordering;
 
 use safelight_common::{Content, Failure, blocking, notice};
 use safelight_core::files::{Rank, split};
 use safelight_folders::settling::Reading;
 use safelight_folders::snapshot::Snapshot;
-use safelight_folders::tree::{Path, Tree, apply, files, is_frame, on_disk, path_of};
+use safelight_folders::tree::{Edits, Path, Tree, apply, files, is_frame, on_disk, parent, path_of};
 use safelight_platform::fs::times::Times;
 use safelight_platform::path::portable;
 use safelight_proto::id::Hash;
-use safelight_proto::journal::{FileItem, Presence};
+use safelight_proto::journal::{FileItem, Item, Presence};
 
 use super::new_jobs::{NewFile, NewJobs};
 use super::origin::{Label, Neighbour, Origins};
@@ -39,6 +40,8 @@ struct Surroundings {
     neighbours: Vec<Neighbour>,
     /// The new photos whose content lies elsewhere in this folder. Each is a file of its own, with edits of its own.
     copies: HashSet<Path>,
+    /// The folders in which that content is recorded.
+    copied_from: BTreeSet<Path>,
     /// Some of the files belong to no recorded photo.
     has_new_stems: bool,
 }
@@ -127,7 +130,10 @@ impl<'a> Round<'a> {
         if next.to_store.is_empty() {
             return Ok(false);
         }
-        let Surroundings { neighbours, copies, has_new_stems } = self.surroundings(next).await?;
+        let Surroundings { neighbours, copies, copied_from, has_new_stems } = self.surroundings(next).await?;
+        if self.folder.shared.hides_edits.load(Ordering::Relaxed) && !copied_from.is_empty() {
+            self.folder.with(move |folder| read_again(folder, &copied_from)).await?;
+        }
         let engine = &self.folder.library.engine;
         let new_jobs = NewJobs::recognise(engine, self.new_files(next, &copies)).await?;
         let mut origins = Origins::new(engine, neighbours.iter(), new_jobs);
@@ -209,8 +215,9 @@ impl<'a> Round<'a> {
         let photos = Vec::from_iter(self.added(next).filter(|path| is_frame(path)));
         let known =
             Vec::from_iter(photos.iter().filter_map(|path| Some((*path, self.known(path)?.file.hash))));
-        let contents = known.iter().map(|(_, content)| *content).collect();
-        tree.extend(self.folder.with(move |folder| records_of(folder, &jobs, &contents)).await?);
+        let contents: HashSet<Hash> = known.iter().map(|(_, content)| *content).collect();
+        let wanted = contents.clone();
+        tree.extend(self.folder.with(move |folder| records_of(folder, &jobs, &wanted)).await?);
         apply(&mut tree, next.edits.clone());
 
         // Once a whole job has left, new photos at its path may be another client's.
@@ -222,10 +229,13 @@ impl<'a> Round<'a> {
             .map(|(key, file)| Neighbour::new(path_of(key), on_disk(file).unwrap_or(file)));
         let mut here: HashSet<Hash> =
             files(&tree).filter_map(|(_, file)| Some(on_disk(file)?.hash)).collect();
+        let originals = files(&tree)
+            .filter(|(_, file)| file.presence == Presence::There && contents.contains(&file.hash));
         let copies = known.into_iter().filter(|(_, content)| !here.insert(*content));
         Ok(Surroundings {
             neighbours: neighbours.collect(),
             copies: copies.map(|(path, _)| path.clone()).collect(),
+            copied_from: originals.map(|(path, _)| parent(path).to_vec()).collect(),
             has_new_stems,
         })
     }
@@ -308,6 +318,22 @@ impl<'a> Round<'a> {
         });
         readings.await.into_iter().for_each(|(path, reading)| self.settling.note(&path, Some(reading)));
     }
+}
+
+/// Has the next scan read the files in these folders. Without times of change, a copied job looks like one that was renamed, and
+/// replaced at its old path by another with the same names, lengths and dates. Blocks.
+fn read_again(folder: &Folder, within: &BTreeSet<Path>) -> Result<(), Failure> {
+    let _alone = folder.lock();
+    let mut edits = Edits::new();
+    for path in within {
+        let (records, _) = folder.store().recorded_in(folder.id, path)?;
+        for (path, file) in
+            files(&records).filter(|(_, file)| file.presence == Presence::There && file.changed_ns.is_some())
+        {
+            edits.insert(path.clone(), Some(Item::File(FileItem { changed_ns: None, ..file.clone() })));
+        }
+    }
+    folder.record(&edits)
 }
 
 /// The records in these jobs, and those of these contents anywhere. Blocks.
