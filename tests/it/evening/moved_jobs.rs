@@ -55,7 +55,7 @@ fn copy_photo(from: &Path, to: &Path, number: u64) {
 
 #[test]
 fn a_job_that_moves_to_the_photo_drive_stays_one_shoot_and_is_not_missed() {
-    for job in ["2026/2026-06-13 Smith", "Clients/Smith", "Anna and Ben"] {
+    for job in ["2026/2026-06-13 Smith", "Clients/Smith"] {
         let desk = Desk::new();
         let moved = desk.drive.join(job);
         fs::create_dir_all(moved.parent().expect("a parent")).expect("a folder");

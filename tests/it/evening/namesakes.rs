@@ -7,7 +7,7 @@ use safelight_platform::fs::file::open_to_change_metadata;
 use super::protect;
 use crate::support::folders::{until_files, until_recorded};
 use crate::support::photos::one;
-use crate::support::{Cluster, column, fs, tree};
+use crate::support::{Cluster, fs, tree};
 use crate::words;
 
 #[test]
@@ -48,19 +48,46 @@ fn a_new_client_at_the_path_of_a_job_that_was_renamed_or_removed_gets_a_new_shoo
 }
 
 #[test]
-fn a_job_that_was_renamed_before_a_second_studio_saw_it_stays_one_shoot() {
+fn two_jobs_that_studios_gave_one_name_while_apart_are_not_deleted_together() {
     let mut cluster = Cluster::easily_safe();
     let jobs = cluster.place("Jobs");
-    protect(&cluster, &jobs);
     cluster.join_studio("laptop", &["ssd"]);
+    (1..=3).for_each(|at| drop(one(&jobs, &format!("Adams/{at}.CR3"), at, 300_000)));
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    until_recorded(&cluster, "studio", &jobs, "Adams/3.CR3");
+    cluster.stop("studio");
+    // The laptop's folder has the same path, and another client's photos.
+    let aside = cluster.place("aside");
+    fs::rename(&jobs, &aside).expect("moved");
+    (7..=9).for_each(|at| drop(one(&jobs, &format!("Adams/{at}.CR3"), at, 300_000)));
     cluster.start("laptop");
-    cluster.until("laptop", "it knows the shoot", |status| {
-        status["verdict"] == "safe" && status["shoots"][0].is_object()
-    });
-    fs::rename(jobs.join("Adams"), jobs.join("Clark")).expect("renamed");
     cluster.ask("laptop", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
-    until_recorded(&cluster, "laptop", &jobs, "Clark/3.CR3");
-    assert_eq!(column(&cluster.status("laptop")["shoots"], "name"), ["Adams"]);
+    until_recorded(&cluster, "laptop", &jobs, "Adams/9.CR3");
+    fs::rename(&jobs, cluster.place("on the laptop")).expect("moved");
+    cluster.ask("laptop", &words!["watch", "remove", jobs]).done();
+    fs::rename(&aside, &jobs).expect("moved");
+    cluster.start("studio");
+    cluster.introduce("studio", "laptop");
+    until_files(&cluster, "Adams", 6);
+    cluster.until("studio", "it has the laptop's history", |_| {
+        cluster.ask("studio", &words!["files", "--folder", jobs, "--from", "laptop"]).out.contains("9.CR3")
+    });
+    cluster.ask("studio", &words!["delete", "Adams"]).refused(&["more than one job"]);
+}
+
+#[test]
+fn a_job_on_the_photo_drive_is_not_deleted_with_a_later_card_of_its_name() {
+    let cluster = Cluster::easily_safe();
+    let [work, drive] = ["Pictures", "Photos"].map(|name| cluster.place(name));
+    fs::create_dir_all(&drive).expect("a folder");
+    cluster.ask("studio", &words!["config", "working.folder", work]).done();
+    cluster.ask("studio", &words!["naming", "set", "{shoot}/{stem}{ext}"]).done();
+    cluster.ask("studio", &words!["watch", "add", drive, "--shoot-per-folder"]).done();
+    take_in_smith(&cluster, 2);
+    fs::rename(work.join("Smith"), drive.join("Smith")).expect("moved");
+    until_recorded(&cluster, "studio", &drive, "Smith/2.CR3");
+    take_in_smith(&cluster, 1);
+    cluster.ask("studio", &words!["delete", "Smith", "--with-copies"]).refused(&["more than one job"]);
 }
 
 #[test]
@@ -88,16 +115,13 @@ fn a_renamed_job_that_became_two_shoots_is_not_deleted_as_a_spare() {
     protect(&cluster, &jobs);
     fs::rename(jobs.join("Adams"), jobs.join("Clark")).expect("renamed");
     until_recorded(&cluster, "studio", &jobs, "Clark/3.CR3");
-    // Among as many photos that the studio leaves out, the laptop does not recognise the job.
-    cluster.ask("studio", &words!["watch", "exclude", "*.NEF"]).done();
-    (4..=6).for_each(|at| drop(one(&jobs, &format!("Clark/{at}.NEF"), at, 300_000)));
     cluster.join_studio("laptop", &["ssd"]);
     cluster.start("laptop");
     cluster.ask("laptop", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
-    until_files(&cluster, "Clark", 6);
+    until_files(&cluster, "Clark", 3);
     // The check goes by the studio's journal, which has to have the laptop's record.
     cluster.until("studio", "it has the laptop's history", |_| {
-        cluster.ask("studio", &words!["files", "--folder", jobs, "--from", "laptop"]).json()["files"][5]
+        cluster.ask("studio", &words!["files", "--folder", jobs, "--from", "laptop"]).json()["files"][2]
             .is_object()
     });
 

@@ -360,3 +360,18 @@ fn work_that_left_on_a_drive_still_counts_after_its_studio_is_lost() {
         !watched["folders"][0]["last_seen"].is_null() && not_backed_up(status).is_empty()
     });
 }
+
+#[test]
+fn a_restore_includes_the_work_in_a_subfolder_that_the_other_studio_mounts_under_another_name() {
+    let Some(mut office) = Office::new() else { return };
+    let mapped = office.cluster.place("road/Z");
+    office.laptop_mount = Share::serving(&office.served.join("Adams"), mapped.clone());
+    office.studio_mount = None;
+    office.cluster.ask("laptop", &words!["watch", "add", mapped, "--shoot-per-folder"]).done();
+    write(&office.served, "Adams/1.xmp", b"five stars, from the laptop");
+    office.cluster.until("studio", "it has the edit", |_| {
+        let back = tempfile::tempdir().expect("a folder");
+        office.cluster.ask("studio", &words!["restore", "--folder", "Jobs", "--to", back.path().to_owned()]);
+        tree(back.path()) == tree(&office.served)
+    });
+}

@@ -246,6 +246,7 @@ fn new_raws_and_catalogs_beside_a_protected_folder_count() {
         write(&top, &format!("Downloads/{number}.jpg"), &vec![number; 6000 + usize::from(number)]);
     }
     write(&top, "Lightroom/Trip.lrcat", b"never protected");
+    write(&top, "Albums/digikam4.db", b"nor is this one");
     // This catalog is as the library has it, but for its log.
     let catalog = b"SQLite format 3\0 and its pages";
     write(&top, "Open/Main.lrcat", catalog);
@@ -256,7 +257,7 @@ fn new_raws_and_catalogs_beside_a_protected_folder_count() {
     cluster.until("studio", "they are named", |status| {
         let mut all = named(status);
         all.sort_unstable();
-        all == ["2027/Smith", "Lightroom/Trip.lrcat", "Open/Main.lrcat"]
+        all == ["2027/Smith", "Albums/digikam4.db", "Lightroom/Trip.lrcat", "Open/Main.lrcat"]
     });
 }
 
@@ -313,6 +314,11 @@ fn a_job_counts_also_if_it_lies_loose_on_a_drive_or_in_the_home_folder() {
     fs::rename(home.join("1.xmp"), jobs.join("Okafor/1.xmp")).expect("moved");
     cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
     cluster.until("studio", "it is backed up", |status| status["verdict"] == "safe");
+
+    write(&home, ".config/darktable/library.db", b"a catalog in a hidden folder");
+    cluster.until("studio", "it is named", |status| {
+        named(status).iter().any(|path| path.ends_with("library.db"))
+    });
 }
 
 #[test]

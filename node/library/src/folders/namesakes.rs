@@ -1,12 +1,12 @@
-//! Tells whether a shoot may be the jobs of several clients. Cards and job folders of one name go into one shoot, so deleting it
-//! for one client would take the other's photos, too.
+//! Tells whether a shoot may be the jobs of several clients. Cards of one name go into one shoot, and so do job folders of studios
+//! that were out of touch. Deleting it for one client would take the other's photos, too.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use safelight_common::Failure;
 use safelight_folders::tree::{Tree, ancestors, files, is_frame, join, parent, path_of};
-use safelight_proto::id::Hash;
+use safelight_proto::id::{Hash, NodeId};
 use safelight_proto::journal::Presence;
 
 use super::other_jobs::{is_named_after, part_in};
@@ -22,13 +22,13 @@ use crate::store::with_store;
 const MAX_SPAN_NS: u64 = 7 * 86_400 * 1_000_000_000;
 
 /// Names the photos that were taken in without a working copy.
-const IN_NO_FOLDER: &str = "photos without a job folder";
+const IN_NO_FOLDER: &str = "photos that were taken in without a working copy";
 
 /// The photos of a shoot in one job folder.
 struct Part {
-    /// The path of the protected folder that it is in. `None` for the photos that never lay in a folder of jobs.
-    top: Option<Vec<u8>>,
-    /// `None` if all its photos were culled or moved away. They can still link other parts.
+    /// The studio and the path of the protected folder that it is in. `None` for the photos that never lay in a folder of jobs.
+    top: Option<(NodeId, Vec<u8>)>,
+    /// `None` for photos that were culled or moved away. They can still link other parts, but not by their dates.
     shown: Option<String>,
     hashes: BTreeSet<Hash>,
     first_ns: i64,
@@ -37,8 +37,9 @@ struct Part {
 impl Part {
     fn is_same_job(&self, other: &Self) -> bool {
         let lie_apart = self.top.as_ref().zip(other.top.as_ref()).is_some_and(|(one, other)| one != other);
+        let are_there = self.shown.is_some() && other.shown.is_some();
         !self.hashes.is_disjoint(&other.hashes)
-            || !lie_apart && self.first_ns.abs_diff(other.first_ns) <= MAX_SPAN_NS
+            || are_there && !lie_apart && self.first_ns.abs_diff(other.first_ns) <= MAX_SPAN_NS
     }
 }
 
@@ -52,13 +53,13 @@ pub async fn job_folders(
     let layout = with_store(&library.engine, move |store| Layout::read(store, &members)).await?;
     let mut all = Vec::new();
     for (history, tree) in &layout.trees {
-        all.extend(parts(&history.folder, tree, &shoot.names));
+        all.extend(parts(history.studio, &history.folder, tree, &shoot.names));
     }
     // The journal lags behind this computer's own records.
     for folder in Folder::all(library) {
         let members = shoot.clone();
         let tree = folder.with(move |folder| part_in(folder, &members)).await?;
-        all.extend(parts(&history_path(&folder.path), &tree, &shoot.names));
+        all.extend(parts(library.engine.me, &history_path(&folder.path), &tree, &shoot.names));
     }
     let never_in_folder = listed.iter().filter(|file| is_frame(file.path) && !layout.has_had(file));
     let mut loose = Vec::from_iter(never_in_folder.map(Listed::entry));
@@ -74,20 +75,21 @@ pub async fn job_folders(
 }
 
 /// Divides a shoot's `tree` by the folders that have one of its `names`. The photos outside such folders are one more part.
-fn parts(top: &[u8], tree: &Tree, names: &BTreeSet<String>) -> Vec<Part> {
+fn parts(studio: NodeId, top: &[u8], tree: &Tree, names: &BTreeSet<String>) -> Vec<Part> {
     let mut parts = BTreeMap::new();
     for (key, file) in files(tree).filter(|(key, _)| is_frame(path_of(key))) {
         let path = path_of(key);
         let job = ancestors(path).rev().find(|folder| names.iter().any(|name| is_named_after(folder, name)));
-        let part = parts.entry(job).or_insert_with(|| Part {
-            top: Some(top.to_vec()),
+        let is_removed = file.presence == Presence::Removed;
+        let part = parts.entry((job, is_removed)).or_insert_with(|| Part {
+            top: Some((studio, top.to_vec())),
             shown: None,
             hashes: BTreeSet::new(),
             first_ns: i64::MAX,
         });
         part.hashes.insert(file.hash);
         part.first_ns = part.first_ns.min(file.modified_ns);
-        if part.shown.is_none() && file.presence != Presence::Removed && !file.is_guest {
+        if part.shown.is_none() && !is_removed && !file.is_guest {
             part.shown = Some(text(&join(top, job.unwrap_or(parent(path)))));
         }
     }
@@ -111,7 +113,7 @@ mod tests {
 
     fn part(top: &str, photos: &[u8], day: i64) -> Part {
         Part {
-            top: Some(top.into()),
+            top: Some((NodeId([1; 32]), top.into())),
             shown: Some(format!("{top}, day {day}")),
             hashes: photos.iter().map(|photo| Hash::of(&[*photo])).collect(),
             first_ns: day * 86_400 * 1_000_000_000,

@@ -27,9 +27,9 @@ use crate::checkout::origins::history_path;
 use crate::store::with_store;
 
 /// The number of files by which two histories are compared.
-const SAMPLES: usize = 32;
-/// The number of subfolders that are compared with another studio's folder of their name.
-const MAX_NAMESAKES: usize = 8;
+const SAMPLES: usize = 256;
+/// The number of subfolders that are compared with one folder of another studio.
+const MAX_SUBFOLDERS: usize = 8;
 
 /// The histories that a restore of one folder can draw on.
 pub struct Twins {
@@ -69,11 +69,13 @@ impl Twins {
     fn merge(&self, store: &Store, tree: &mut Tree, reporter: &Reporter) -> Result<Edits, StoreError> {
         let mut all = Edits::new();
         for (other, moment, studio) in &self.others {
-            let Some((overlap, theirs)) = self.same_folder(store, tree, other, *moment)? else {
-                if last_name(&other.folder) == self.name && other.subject == Subject::Watched {
-                    reporter.notice(namesake_notice(studio, other));
+            let (overlap, theirs) = match self.compare(store, tree, other, *moment)? {
+                Kinship::Same(overlap, theirs) => (overlap, theirs),
+                Kinship::Unsure => {
+                    reporter.notice(unsure_notice(studio, other));
+                    continue;
                 }
-                continue;
+                Kinship::Different => continue,
             };
             let different = differences(&theirs, tree).chain(differences(tree, &theirs));
             let keys = store.keys_with(&different.map(|(_, file)| file.hash).collect())?;
@@ -96,47 +98,55 @@ impl Twins {
         Ok(all)
     }
 
-    /// Returns the tree of `other` with the paths of `tree`, if the two are of one folder, or of a folder and its subfolder. Blocks.
-    fn same_folder(
+    /// Tells whether `tree` and `other` are of one folder, or of a folder and its subfolder. Blocks.
+    fn compare(
         &self,
         store: &Store,
         tree: &Tree,
         other: &History,
         moment: u64,
-    ) -> Result<Option<(Overlap, Tree)>, StoreError> {
+    ) -> Result<Kinship, StoreError> {
         let their_history = slice::from_ref(other);
         let their_name = last_name(&other.folder);
-        let their_tree = |overlap: &Overlap| {
-            let all = latest(confined(store.tree(other.id, moment)?)).into_iter();
-            Ok::<_, StoreError>(Tree::from_iter(
-                all.filter_map(|(path, item)| Some((overlap.own_path(&path)?, item))),
-            ))
-        };
         let is_own_name = |name: &[u8]| self.own.iter().any(|own| last_name(&own.folder) == name);
+        let mut is_unsure = their_name == self.name && other.subject == Subject::Watched;
         let namesakes = tree
             .iter()
             .filter(|(path, item)| matches!(item, Item::Folder(_)) && last_name(path) == their_name);
-        for in_own in [&Path::new()].into_iter().chain(namesakes.map(|(path, _)| path).take(MAX_NAMESAKES)) {
-            let found = Found::in_histories(store, their_history, tree, in_own)?;
-            let has_name = !in_own.is_empty() || is_own_name(their_name);
+        let mut candidates = Found::in_histories(store, their_history, tree, b"")?.own_subfolders;
+        candidates.extend(namesakes.map(|(path, _)| path.clone()).chain([Path::new()]));
+        for in_own in candidates.into_iter().take(MAX_SUBFOLDERS) {
+            let found = Found::in_histories(store, their_history, tree, &in_own)?;
+            let has_name =
+                if in_own.is_empty() { is_own_name(their_name) } else { last_name(&in_own) == their_name };
             // With the same name, its jobs may have been renamed before the other studio first saw it.
             let top = found.below.or((has_name && found.is_anywhere).then(Path::new));
             let Some(in_theirs) = top else { continue };
             let has_name = if in_theirs.is_empty() { has_name } else { is_own_name(last_name(&in_theirs)) };
-            let overlap = Overlap { in_own: in_own.clone(), in_theirs };
-            let theirs = their_tree(&overlap)?;
+            let overlap = Overlap { in_own, in_theirs };
+            let all = latest(confined(store.tree(other.id, moment)?)).into_iter();
+            let theirs =
+                Tree::from_iter(all.filter_map(|(path, item)| Some((overlap.own_path(&path)?, item))));
             // An archive drive has most of a small folder, too. So the names have to agree, or the files both ways.
             if has_name || Found::in_histories(store, &self.own, &theirs, b"")?.below.is_some() {
-                return Ok(Some((overlap, theirs)));
+                return Ok(Kinship::Same(overlap, theirs));
             }
+            is_unsure = true;
         }
-        Ok(None)
+        Ok(if is_unsure { Kinship::Unsure } else { Kinship::Different })
     }
 }
 
-fn namesake_notice(studio: &str, other: &History) -> Notice {
+enum Kinship {
+    /// With the other studio's tree, under this one's paths.
+    Same(Overlap, Tree),
+    Unsure,
+    Different,
+}
+
+fn unsure_notice(studio: &str, other: &History) -> Notice {
     notice!(
-        "{} has a folder of this name with mostly other files, which are not included: {}. If it is the same folder, find its state \
+        "{} backs up {}, which may be the same folder. It has mostly other files, and they are not included. To get them, find it \
          with `{}`, and restore that too{}.",
         studio,
         text(&other.folder),
@@ -201,6 +211,8 @@ struct Found {
     /// The folder below which they had their paths.
     below: Option<Path>,
     is_anywhere: bool,
+    /// The subfolders that may be their top, because some file's path from there is its whole path in the histories.
+    own_subfolders: BTreeSet<Path>,
 }
 
 impl Found {
@@ -217,12 +229,15 @@ impl Found {
         let keys = store.keys_with(&sample.iter().map(|(_, file)| file.hash).collect())?;
         let mut by_folder = BTreeMap::<&[u8], BTreeSet<&[u8]>>::new();
         let mut anywhere = BTreeSet::new();
+        let mut own_subfolders = BTreeSet::new();
         for (key, states) in histories.iter().filter_map(|history| keys.get(&history.id)).flatten() {
             let files = states.iter().filter_map(|(_, item)| item.as_ref()?.file());
             let is_here =
                 |own: &FileItem| files.clone().any(|file| file.hash == own.hash && id(file) != id(own));
             for (path, _) in sample.iter().filter(|(_, own)| is_here(own)) {
                 anywhere.insert(*path);
+                own_subfolders
+                    .extend(ancestors(path).find(|top| join(top, key) == *path).map(<[u8]>::to_vec));
                 if let Some(top) = ancestors(key).chain([&b""[..]]).find(|top| join(top, path) == *key) {
                     by_folder.entry(top).or_default().insert(path);
                 }
@@ -230,7 +245,7 @@ impl Found {
         }
         let is_half = |paths: &BTreeSet<&[u8]>| 2 * paths.len() >= sample.len().max(1);
         let below = by_folder.into_iter().find(|(_, paths)| is_half(paths)).map(|(top, _)| top.to_vec());
-        Ok(Self { below, is_anywhere: is_half(&anywhere) })
+        Ok(Self { below, is_anywhere: is_half(&anywhere), own_subfolders })
     }
 }
 

@@ -73,6 +73,7 @@ struct Root {
     readings: Arc<Mutex<Readings>>,
     /// The name that its gaps were last filed under: its file system's id, or else its path.
     name: Option<String>,
+    last_cost: Option<Duration>,
     /// No search begins before this time.
     earliest: Option<Instant>,
     /// When the next one is due. `None` for as soon as possible.
@@ -210,6 +211,9 @@ impl Root {
         };
         // Nobody can edit on a mount that does not answer, so its gaps stay as they are.
         let survey = searching.await.transpose()?.flatten();
+        // One search that a busy computer has held up must not delay the next for minutes.
+        let elapsed = begun.elapsed();
+        let cost = self.last_cost.replace(elapsed).map_or(elapsed, |last| last.min(elapsed));
         let has_jobs = survey.as_ref().is_some_and(|survey| survey.has_jobs);
         if let Some(Survey { name, gaps, departed, .. }) = survey {
             for (job, gap) in departed {
@@ -220,7 +224,7 @@ impl Root {
         }
         // The first search reads from a cold cache, and says little about the cost of the next.
         let longest = if self.earliest.is_none() { timing().folder_rescan } else { LONGEST_PAUSE };
-        let pause = longest.min(begun.elapsed() * PAUSE_FACTOR);
+        let pause = longest.min(cost * PAUSE_FACTOR);
         let period =
             if has_jobs { pause } else { longest.min(pause * QUIET_FACTOR).max(timing().folder_rescan) };
         let now = Instant::now();

@@ -1,7 +1,8 @@
 //! Finds the shoot of a job folder that has no records yet.
 //!
-//! A folder joins a shoot by its content, never by its name alone. So a job that was moved from another folder or computer stays one
-//! shoot, and two clients of one name become two. In doubt a folder becomes a shoot of its own, which shows nothing to another client.
+//! A folder joins a shoot only if both its name and its content agree. So a job that was moved from another folder or computer stays
+//! one shoot, and two clients of one name become two. Content alone is not enough: a card that was not formatted brings all of last
+//! week's job into the next client's folder.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -13,9 +14,9 @@ use safelight_engine::names::normal_name;
 use safelight_folders::names::caseless;
 use safelight_folders::tree::{Path, ancestors, is_frame, join, last_name, parent};
 
-use crate::folders::other_jobs::{is_named_after, is_year_or_month, job_of};
+use crate::folders::other_jobs::{is_named_after, is_year_or_month};
 use crate::ingest::survey::Source;
-use crate::layout::{Today, names};
+use crate::layout::names;
 use crate::listing::{Listing, shown};
 use crate::lookup::locate::shoots_with;
 use crate::shoots::{ShootView, shoot_called, title};
@@ -36,8 +37,6 @@ pub struct NewFile {
     pub source: Source,
     /// Its content, if the library has that.
     pub known: Option<Content>,
-    /// The same content lies elsewhere in this protected folder.
-    pub is_copy: bool,
 }
 
 impl NewFile {
@@ -49,7 +48,6 @@ impl NewFile {
 /// A shoot that a folder may belong to.
 struct Candidate {
     view: ShootView,
-    listing: Listing,
     contents: HashSet<Fingerprint>,
     photos: usize,
 }
@@ -61,19 +59,11 @@ impl Candidate {
         let files = Vec::from_iter(listing.files(shown(&view)));
         let contents = files.iter().map(|file| (file.entry().bytes, file.entry().head)).collect();
         let photos = files.iter().filter(|file| is_frame(file.path) && !file.is_earlier).count();
-        drop(files);
-        Ok(Some(Self { view, listing, contents, photos }))
+        Ok(Some(Self { view, contents, photos }))
     }
 
     fn has(&self, file: &NewFile) -> bool {
         file.fingerprint().is_some_and(|fingerprint| self.contents.contains(&fingerprint))
-    }
-
-    /// The number of its photos that were not culled.
-    async fn keepers(&self, engine: &Arc<Engine>) -> Result<usize, Failure> {
-        let today = Today::of(engine, &self.view, &self.listing).await?;
-        let files = self.listing.files(shown(&self.view));
-        Ok(files.filter(|file| is_frame(file.path) && !file.is_earlier && !today.is_culled(file)).count())
     }
 }
 
@@ -93,7 +83,7 @@ impl<'a> NewJobs<'a> {
         let mut matches = Vec::new();
         for (name, samples) in jobs.sampled_shoots().await? {
             let Some(shoot) = Candidate::load(engine, &name).await? else { continue };
-            let folders = jobs.folders_of(&shoot, &samples).await?;
+            let folders = jobs.folders_of(&shoot, &samples);
             matches.extend(folders.into_iter().map(|(folder, shared)| (shared, folder, title(&shoot.view))));
         }
         // Of several shoots for one folder, the last one counts, which shares the most files with it.
@@ -145,7 +135,7 @@ impl<'a> NewJobs<'a> {
         let heads = blocking(move || Vec::from_iter(unsure.into_iter().filter_map(read))).await;
         let shared = heads.iter().filter(|head| shoot.contents.contains(head)).count()
             + files.iter().filter(|file| shoot.has(file)).count();
-        Ok(is_same_job_by_name(shared, files.len(), shoot.photos))
+        Ok(is_same_job(shared, files.len(), shoot.photos))
     }
 
     /// The shoots of a few known files from each folder, with the paths of those files.
@@ -172,26 +162,18 @@ impl<'a> NewJobs<'a> {
     }
 
     /// The folders above `samples` that are the job of `shoot`, each with the number of files that prove it.
-    async fn folders_of(&self, shoot: &Candidate, samples: &[&[u8]]) -> Result<Vec<(Path, usize)>, Failure> {
+    fn folders_of(&self, shoot: &Candidate, samples: &[&[u8]]) -> Vec<(Path, usize)> {
         let names = names(self.engine, &shoot.view);
-        let is_named = |folder: &&[u8]| names.iter().any(|name| is_named_like(folder, name));
-        let folders = samples.iter().map(|path| ancestors(path).rfind(is_named).unwrap_or(job_of(path)));
+        let is_named = |folder: &&[u8]| {
+            !is_year_or_month(folder) && names.iter().any(|name| is_named_like(folder, name))
+        };
         let mut found = Vec::new();
-        for folder in BTreeSet::from_iter(folders.filter(|folder| !is_year_or_month(folder))) {
+        for folder in BTreeSet::from_iter(samples.iter().filter_map(|path| ancestors(path).rfind(is_named))) {
             let files = self.evidence_in(folder);
-            let shared = Vec::from_iter(files.iter().filter(|file| shoot.has(file)));
-            // Under another name, only a job that is here almost whole counts. A selection is a job of its own.
-            let moved = shared.iter().filter(|file| is_frame(&file.path) && !file.is_copy).count();
-            let is_same = if is_named(&folder) {
-                is_same_job_by_name(shared.len(), files.len(), shoot.photos)
-            } else {
-                moved > 1
-                    && is_nearly_all(moved, files.len())
-                    && is_nearly_all(moved, shoot.keepers(self.engine).await?)
-            };
-            found.extend(is_same.then(|| (folder.to_vec(), shared.len())));
+            let shared = files.iter().filter(|file| shoot.has(file)).count();
+            found.extend(is_same_job(shared, files.len(), shoot.photos).then(|| (folder.to_vec(), shared)));
         }
-        Ok(found)
+        found
     }
 
     /// The new photos in `folder`, or all its new files if there are none.
@@ -208,12 +190,8 @@ impl<'a> NewJobs<'a> {
 }
 
 /// Decides for a folder that has a shoot's name. A single shared file may be a logo, unless little else is there yet.
-fn is_same_job_by_name(shared: usize, in_folder: usize, in_shoot: usize) -> bool {
+fn is_same_job(shared: usize, in_folder: usize, in_shoot: usize) -> bool {
     shared > 1 || shared == 1 && (in_folder <= 2 || in_shoot == 1)
-}
-
-fn is_nearly_all(part: usize, whole: usize) -> bool {
-    4 * part >= 3 * whole
 }
 
 /// Whether the names are equal apart from dates and numbers, as `2026-06-13 Smith` and "Smith (2)" are.

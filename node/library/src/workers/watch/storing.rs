@@ -135,7 +135,7 @@ impl<'a> Round<'a> {
             self.folder.with(move |folder| read_again(folder, &copied_from)).await?;
         }
         let engine = &self.folder.library.engine;
-        let new_jobs = NewJobs::recognise(engine, self.new_files(next, &copies)).await?;
+        let new_jobs = NewJobs::recognise(engine, self.new_files(next)).await?;
         let mut origins = Origins::new(engine, neighbours.iter(), new_jobs);
         origins.reserve(neighbours.iter().filter(|file| file.presence != Presence::Removed));
         if self.watched.is_some() && has_new_stems {
@@ -195,12 +195,11 @@ impl<'a> Round<'a> {
         self.settling.reading(path).filter(|read| read.is_known && read.file.bytes > 0)
     }
 
-    fn new_files(&self, next: &Snapshot, copies: &HashSet<Path>) -> Vec<NewFile> {
+    fn new_files(&self, next: &Snapshot) -> Vec<NewFile> {
         let new_file = |path: &Path| NewFile {
             path: path.clone(),
             source: self.source(path, path),
             known: self.known(path).map(|read| Content::of_item(&read.file)),
-            is_copy: copies.contains(path),
         };
         self.added(next).map(new_file).collect()
     }

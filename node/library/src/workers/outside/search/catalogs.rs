@@ -1,7 +1,7 @@
 //! Recognises the owner's catalogs outside the protected folders. Each edit changes a catalog's content, so it is known only by its
 //! file name, or by its drive.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use safelight_folders::tree::last_name;
 use safelight_platform::path::portable;
@@ -11,9 +11,15 @@ use super::super::fingerprint::{RECENT, age};
 use super::{NewWork, Run};
 use crate::checkout::drive::stat;
 
-/// Whether it is the database of a Lightroom or Capture One catalog.
+/// darktable's catalog in the home folder. No search enters such a hidden folder.
+const DARKTABLE_IN_HOME: &str = ".config/darktable/library.db";
+
+/// Whether it is the database of a Lightroom, Capture One, digiKam or darktable catalog.
 pub fn is_catalog(file: &Path) -> bool {
-    has_extension(file, "lrcat") || has_extension(file, "cocatalogdb")
+    has_extension(file, "lrcat")
+        || has_extension(file, "cocatalogdb")
+        || file.ends_with("digikam4.db")
+        || file.ends_with("darktable/library.db")
 }
 
 fn has_extension(path: &Path, wanted: &str) -> bool {
@@ -21,6 +27,13 @@ fn has_extension(path: &Path, wanted: &str) -> bool {
 }
 
 impl Run<'_> {
+    pub(super) fn hidden_catalog(&self) -> Option<PathBuf> {
+        let catalog = self.top.join(DARKTABLE_IN_HOME);
+        let is_covered =
+            catalog.ancestors().any(|above| above != self.top && self.search.covered.contains(above));
+        (self.search.is_home && !is_covered).then_some(catalog)
+    }
+
     /// Returns `None` unless the catalog is in use, since archives are full of old copies. It also needs a name that the library has had,
     /// or a drive with the owner's jobs.
     pub(super) fn work_in_catalog(

@@ -127,7 +127,7 @@ impl Search<'_> {
         let mut run = Run { search: self, top, readings, names: HashMap::new(), deadline };
         let mut sampler = Sampler::default();
         let mut found = BTreeMap::new();
-        let mut catalogs = Vec::new();
+        let mut catalogs = Vec::from_iter(run.hidden_catalog());
         let mut with_new_raws = Vec::new();
         let is_covered = top.ancestors().any(|above| self.covered.contains(above));
         let mut queue = VecDeque::from_iter((!is_covered).then(|| top.to_owned()));
