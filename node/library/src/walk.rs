@@ -15,6 +15,9 @@ use safelight_store::home::Home;
 use safelight_store::keys::place;
 use walkdir::{DirEntry, WalkDir};
 
+/// The folders of a volume that have too many files to be searched for photos.
+pub(crate) const LARGE_VOLUME_FOLDERS: [&str; 2] = ["shards", "store"];
+
 /// Deepest folder that is entered; deeper ones are listed as failed.
 pub(crate) const MAX_DEPTH: usize = 200;
 

@@ -262,6 +262,28 @@ fn new_raws_and_catalogs_beside_a_protected_folder_count() {
 }
 
 #[test]
+fn a_job_counts_also_in_a_backup_folder_or_under_a_hidden_name() {
+    let mut cluster = Cluster::easily_safe();
+    let Some((point, _drive)) = photo_drive(&cluster) else { return };
+    let backup = point.join("Jobs/Safelight");
+    fs::create_dir_all(&backup).expect("made");
+    cluster.ask("studio", &words!["volume", "add", backup]).done();
+    let jobs = cluster.place("Jobs");
+    let photo = "a photo of the wedding".repeat(40).into_bytes();
+    write(&jobs, "Okafor/1.jpg", &photo);
+    for copy in ["Jobs/Safelight/Okafor", "Jobs/.Okafor"] {
+        write(&point.join(copy), "1.jpg", &photo);
+        write(&point.join(copy), "1.xmp", b"5 stars");
+    }
+    let _studio = protect_with_search(&mut cluster, &jobs);
+    cluster.until("studio", "both are named", |status| {
+        let mut all = named(status);
+        all.sort_unstable();
+        all == [".Okafor", "Safelight/Okafor"] && status["not_backed_up"].to_string().contains("Move them")
+    });
+}
+
+#[test]
 fn a_photo_that_was_moved_out_before_it_was_stored_is_found() {
     let mut cluster = Cluster::easily_safe();
     let Some((point, _drive)) = photo_drive(&cluster) else { return };

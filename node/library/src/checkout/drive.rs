@@ -20,7 +20,7 @@ use safelight_store::home::Home;
 use walkdir::{DirEntry, WalkDir};
 
 use crate::sqlite;
-use crate::walk::{SYSTEM, Skip, is_of_home, is_volume, own_data};
+use crate::walk::{LARGE_VOLUME_FOLDERS, SYSTEM, Skip, is_of_home, is_volume, own_data};
 
 const MAX_SEARCHED_IN_VOLUME: usize = 1000;
 
@@ -107,7 +107,7 @@ fn found(path: &Path, meta: &Metadata) -> io::Result<Found> {
 
 /// Finds a photo that the owner has put into the folder of a volume. The two folders with many files are not searched.
 fn photo_among_shards(volume: &Path) -> Option<PathBuf> {
-    let is_searched = |entry: &DirEntry| !["shards", "store"].iter().any(|name| entry.file_name() == *name);
+    let is_searched = |entry: &DirEntry| !LARGE_VOLUME_FOLDERS.iter().any(|name| entry.file_name() == *name);
     let entries = WalkDir::new(volume).into_iter().filter_entry(is_searched).flatten();
     let mut names = entries.take(MAX_SEARCHED_IN_VOLUME);
     names.find(|entry| is_frame(entry.file_name().as_encoded_bytes())).map(DirEntry::into_path)

@@ -109,7 +109,8 @@ impl Twins {
         let their_history = slice::from_ref(other);
         let their_name = last_name(&other.folder);
         let is_own_name = |name: &[u8]| self.own.iter().any(|own| last_name(&own.folder) == name);
-        let mut is_unsure = their_name == self.name && other.subject == Subject::Watched;
+        let mut is_unsure =
+            their_name == self.name && other.subject == Subject::Watched && live(tree).next().is_some();
         let namesakes = tree
             .iter()
             .filter(|(path, item)| matches!(item, Item::Folder(_)) && last_name(path) == their_name);
@@ -120,7 +121,8 @@ impl Twins {
             let has_name =
                 if in_own.is_empty() { is_own_name(their_name) } else { last_name(&in_own) == their_name };
             // With the same name, its jobs may have been renamed before the other studio first saw it.
-            let top = found.below.or((has_name && found.is_anywhere).then(Path::new));
+            let is_renamed = has_name && found.is_anywhere && found.own_subfolders.is_empty();
+            let top = found.below.or(is_renamed.then(Path::new));
             let Some(in_theirs) = top else { continue };
             let has_name = if in_theirs.is_empty() { has_name } else { is_own_name(last_name(&in_theirs)) };
             let overlap = Overlap { in_own, in_theirs };

@@ -332,7 +332,7 @@ fn roots() -> BTreeSet<PathBuf> {
 fn loose_files_advice() -> Notice {
     notice!(
         "job-outside",
-        "this folder is outside your protected folders, and has loose photos of a job, with new or changed work. Move them into a protected folder"
+        "this folder is outside your protected folders, and has photos of a job, with new or changed work. Move them into a protected folder"
     )
 }
 

@@ -219,10 +219,12 @@ impl<'a> Round<'a> {
         tree.extend(self.folder.with(move |folder| records_of(folder, &jobs, &wanted)).await?);
         apply(&mut tree, next.edits.clone());
 
-        // Once a whole job has left, new photos at its path may be another client's.
+        // Once a whole job has left, new photos at its path may be another client's. Accepting damage removes a job's records, too,
+        // but then the photos are its own.
+        let is_accepted = self.folder.shared.is_trusted.load(Ordering::Relaxed);
         let live_jobs: HashSet<_> = files(&tree).filter(is_live).map(|(path, _)| job_of(path)).collect();
         let mut ended_jobs: HashSet<_> = photos.iter().map(|path| job_of(path)).collect();
-        ended_jobs.retain(|job| !live_jobs.contains(job) && !is_year_or_month(job));
+        ended_jobs.retain(|job| !is_accepted && !live_jobs.contains(job) && !is_year_or_month(job));
         let neighbours = files(&tree)
             .filter(|(key, _)| !ended_jobs.contains(job_of(path_of(key))))
             .map(|(key, file)| Neighbour::new(path_of(key), on_disk(file).unwrap_or(file)));

@@ -4,6 +4,7 @@
 //! That is enough to raise a gap. Nothing is cleared or erased because of it. All of this blocks.
 
 mod catalogs;
+mod listing;
 mod new_jobs;
 
 use std::collections::hash_map::Entry;
@@ -13,11 +14,9 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use safelight_common::timing;
-use safelight_drive::folder::marker::Marker;
 use safelight_folders::exclude::Exclusions;
 use safelight_folders::names::caseless;
 use safelight_folders::tree::last_name;
-use safelight_platform::fs::file::is_mount;
 use safelight_platform::fs::times::Times;
 use safelight_platform::path::portable;
 use safelight_proto::id::Hash;
@@ -25,6 +24,7 @@ use safelight_store::db::backlog;
 use safelight_store::{Store, StoreError};
 
 pub use self::catalogs::is_catalog;
+use self::listing::Listing;
 use super::fingerprint::{
     Fingerprint, MIN_PHOTO_BYTES, RECENT, Reading, Readings, age, is_picture, is_picture_or_sidecar,
 };
@@ -50,7 +50,7 @@ pub struct NewWork {
     pub mark: u64,
     /// Some finished files, by which the job is recognised if it is moved into a protected folder.
     pub samples: Vec<backlog::Sample>,
-    /// `None` for loose files in the home folder, which have to be moved instead.
+    /// `None` for work that has to be moved instead: loose files in the home folder, and anything in a backup folder.
     pub folder_to_protect: Option<PathBuf>,
 }
 
@@ -102,12 +102,6 @@ pub struct Jobs {
     pub is_complete: bool,
     /// Of the recently changed folders outside the `found` jobs. Empty unless the search [takes one](Search::takes_sample).
     pub sample: Sample,
-}
-
-#[derive(Default, PartialEq)]
-struct Listing {
-    folders: Vec<PathBuf>,
-    files: Vec<PathBuf>,
 }
 
 /// The state of one search.
@@ -186,28 +180,6 @@ impl Run<'_> {
         Instant::now() > self.deadline
     }
 
-    /// Leaves out what a watcher would leave out, and follows no link.
-    fn list(&self, folder: &Path) -> Listing {
-        let mut listing = Listing::default();
-        let is_volume = folder != self.top && matches!(Marker::read(folder), Ok(Some(_)));
-        if is_volume || folder != self.top && is_mount(folder) {
-            return listing;
-        }
-        for entry in folder.read_dir().into_iter().flatten().flatten() {
-            let Ok(kind) = entry.file_type() else { continue };
-            let path = entry.path();
-            let name = portable(path.strip_prefix(self.top).unwrap_or(&path)).to_vec();
-            let is_wanted = kind.is_dir() || kind.is_file();
-            if is_wanted
-                && self.search.exclusions.rule(&name, kind.is_dir()).is_none()
-                && !self.search.covered.contains(&path)
-            {
-                if kind.is_dir() { listing.folders.push(path) } else { listing.files.push(path) }
-            }
-        }
-        listing
-    }
-
     /// A folder with the name of a shoot needs any photo, in it or a level below: keywords may have changed them all. One that only
     /// mentions a shoot needs one of the library's photos. Any other needs a majority, so that a folder of downloads is no job.
     fn is_job(&mut self, folder: &Path, listing: &Listing) -> Result<bool, StoreError> {
@@ -276,7 +248,7 @@ impl Run<'_> {
             };
             let (with_jobs, mut others): (Vec<_>, Vec<_>) =
                 self.list(above).folders.into_iter().partition(holds_job);
-            others.retain(|folder| self.list(folder) != Listing::default());
+            others.retain(|folder| !self.is_in_volume(folder) && self.list(folder) != Listing::default());
             if with_jobs.len() >= others.len() {
                 all.extend(others);
             }
@@ -313,7 +285,8 @@ impl Run<'_> {
             folders.extend(listing.folders);
             self.count_new(job, &listing.files, counts, &mut new_work)?;
         }
-        new_work.folder_to_protect = (new_work.files > 0).then(|| self.folder_to_protect(job));
+        new_work.folder_to_protect =
+            (new_work.files > 0 && !self.is_in_volume(job)).then(|| self.folder_to_protect(job));
         Ok(new_work)
     }
 
