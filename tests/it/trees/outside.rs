@@ -243,9 +243,11 @@ fn new_raws_and_catalogs_beside_a_protected_folder_count() {
     write(&top, "2026/Okafor/1.jpg", b"a photo");
     for number in 1..=3 {
         write(&top, &format!("2027/Smith/{number}.NEF"), &vec![number; 5000 + usize::from(number)]);
+        write(&point, &format!("DCIM/100CANON/{number}.CR3"), &vec![number; 7000 + usize::from(number)]);
         write(&top, &format!("Downloads/{number}.jpg"), &vec![number; 6000 + usize::from(number)]);
     }
     write(&top, "Lightroom/Trip.lrcat", b"never protected");
+    write(&top, "Session/S.cosessiondb", b"a session");
     write(&top, "Albums/digikam4.db", b"nor is this one");
     // This catalog is as the library has it, but for its log.
     let catalog = b"SQLite format 3\0 and its pages";
@@ -257,7 +259,15 @@ fn new_raws_and_catalogs_beside_a_protected_folder_count() {
     cluster.until("studio", "they are named", |status| {
         let mut all = named(status);
         all.sort_unstable();
-        all == ["2027/Smith", "Albums/digikam4.db", "Lightroom/Trip.lrcat", "Open/Main.lrcat"]
+        let card_copy = point.join("DCIM/100CANON").display().to_string();
+        all == [
+            &card_copy,
+            "2027/Smith",
+            "Albums/digikam4.db",
+            "Lightroom/Trip.lrcat",
+            "Open/Main.lrcat",
+            "Session/S.cosessiondb",
+        ]
     });
 }
 

@@ -259,7 +259,11 @@ fn survey(
     let name = drive_id.clone().unwrap_or_else(|| top.display().to_string());
     let mut gaps = library.backlog.gaps(&inlet(&name));
     let is_home = home().is_some_and(|home| home == top);
-    let protected = recorded_tops(store)?;
+    let mut protected = recorded_tops(store)?;
+    protected.extend(library.watches.of_other_studios.lock().iter().cloned());
+    // A card's own verdict accounts for its camera folders. A drive with a protected folder is no card, though it may have a copy of one.
+    let mut of_card = Vec::from_iter(made_by_cameras(top));
+    of_card.retain(|_| !protected.iter().any(|folder| folder.starts_with(top)));
     let search = Search {
         is_home,
         // The home folder is never unplugged.
@@ -267,8 +271,7 @@ fn survey(
         store,
         shoots,
         vanished: VanishedPhotos::recent(store, wall_millis()),
-        // A card's own verdict accounts for its camera folders. A photo drive can have those, too, so the rest is searched.
-        covered: covered.iter().chain(&protected).cloned().chain(made_by_cameras(top)).collect(),
+        covered: covered.iter().chain(&protected).cloned().chain(of_card).collect(),
         protected,
         reported: gaps.keys().map(PathBuf::from).collect(),
         exclusions: Exclusions::new(&WatchSettings::of(store).patterns_of(top)).unwrap_or_default(),

@@ -14,10 +14,11 @@ use crate::checkout::drive::stat;
 /// darktable's catalog in the home folder. No search enters such a hidden folder.
 const DARKTABLE_IN_HOME: &str = ".config/darktable/library.db";
 
-/// Whether it is the database of a Lightroom, Capture One, digiKam or darktable catalog.
+/// Whether it is the database of a Lightroom, Capture One, digiKam or darktable catalog, or of a Capture One session.
 pub fn is_catalog(file: &Path) -> bool {
     has_extension(file, "lrcat")
         || has_extension(file, "cocatalogdb")
+        || has_extension(file, "cosessiondb")
         || file.ends_with("digikam4.db")
         || file.ends_with("darktable/library.db")
 }

@@ -84,7 +84,7 @@ pub struct Search<'a> {
     pub store: &'a Store,
     pub shoots: &'a ShootNames,
     pub vanished: VanishedPhotos,
-    /// This computer's protected folders.
+    /// The folders that this studio or another protects.
     pub protected: Vec<PathBuf>,
     /// Folders that are not searched.
     pub covered: BTreeSet<PathBuf>,
