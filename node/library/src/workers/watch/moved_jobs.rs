@@ -55,12 +55,13 @@ impl Worker for MovedJobs {
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
-        for folder in Folder::all(&self.library) {
-            if !folder.shared.seen_leaving.lock().is_empty() {
-                folder.with(accept_moves).await?;
-            }
+        let mut folders = Folder::all(&self.library);
+        folders.retain(|folder| !folder.shared.seen_leaving.lock().is_empty());
+        for folder in &folders {
+            folder.with(accept_moves).await?;
         }
-        Ok(Next::OnChange)
+        // The other folder does not count while its drive is being checked, and no signal reports the end of that.
+        Ok(if folders.is_empty() { Next::OnChange } else { Next::Within(timing().folder_rescan) })
     }
 
     fn pause(cost: Duration) -> Duration {
@@ -70,7 +71,7 @@ impl Worker for MovedJobs {
 
 /// Blocks.
 fn accept_moves(folder: &Folder) -> Result<(), Failure> {
-    // A checkout holds the lock for long, and a drive that hangs for ever. Either ends with a change that runs this again.
+    // A checkout holds the lock for long, and a drive that hangs for ever.
     let Some(_alone) = folder.shared.lock.try_lock_for(timing().file_settled) else { return Ok(()) };
     let mut seen = folder.shared.seen_leaving.lock().clone();
     let absent = absent_near(folder, &seen)?;
