@@ -135,8 +135,9 @@ fn records_of_jobs(folder: &Folder, absent: &Tree, jobs: &BTreeSet<&[u8]>) -> Re
 
 /// The `absent` files whose removal another studio has accepted in its history of the same folder, each as freed or removed.
 ///
-/// That studio has found the same files at the same paths, and has not fetched them, which would give them their ids. It must
-/// have removed them since this computer last saw the folder. Otherwise its folder is only a copy. Blocks.
+/// A history counts as the same folder if it has the same content at the same path under another file id. A fetched copy keeps
+/// its id, so it does not match. The removal must also be later than this computer's last sight of the folder, which rules out
+/// a hand-made copy that was cleared earlier. Blocks.
 fn removed_by_others(
     folder: &Folder,
     keys: &Keys,

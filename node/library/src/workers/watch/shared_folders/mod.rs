@@ -38,7 +38,7 @@ pub fn request_of(gap: &Gap) -> Option<u64> {
 
 struct Studio {
     name: String,
-    /// It was lost or retired. Only its requests still count, since the drive with that work may have survived it.
+    /// True for a lost or retired studio. Its scan requests still count, because the drive with its unstored work may still exist.
     has_left: bool,
     is_connected: bool,
     folders: SharedFolders,
