@@ -40,6 +40,7 @@ impl Shelf {
                     has_returned: false,
                     hash: latest.hash,
                     counts: Counts::default().with(UNRECORDED, count),
+                    parallel: Vec::new(),
                     traits: latest.traits,
                     is_hidden: all.iter().all(|one| one.is_hidden),
                     earlier_name: guessed.version_of.map(|_| guessed.path),

@@ -25,6 +25,7 @@ mod evidence;
 mod guessed;
 mod moving;
 mod naming;
+mod parallel;
 pub mod proof;
 mod readings;
 mod released;

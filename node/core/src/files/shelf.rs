@@ -36,6 +36,8 @@ pub(super) struct Arrival<'a> {
 pub(super) struct Version {
     pub hash: Hash,
     pub counts: Counts,
+    /// The separate counts under which computers recorded this content without knowing of each other. Usually empty.
+    pub parallel: Vec<Counts>,
     /// The latest first.
     pub places: Vec<Place>,
     pub traits: Traits,
@@ -291,6 +293,7 @@ impl Shelf {
             (Some(same), place) => {
                 let is_news = counts.replaces(&same.counts);
                 same.has_returned |= is_news || same.counts.replaces(counts);
+                same.note_parallel(counts);
                 same.counts.join(counts);
                 same.ingested_ms = same.ingested_ms.max(arrival.ingested_ms);
                 if let Some(place) = place {
@@ -305,6 +308,7 @@ impl Shelf {
             (None, Some(place)) => versions.push(Version {
                 hash: arrival.hash,
                 counts: counts.clone(),
+                parallel: Vec::new(),
                 places: vec![place],
                 traits: arrival.traits.clone(),
                 is_hidden: arrival.is_hidden,
@@ -315,6 +319,7 @@ impl Shelf {
             (None, None) => {}
         }
         self.name_earlier(file);
+        self.files[file].follow_parallel(arrival.hash);
     }
 
     /// Keeps a name for each version of a file that has several.

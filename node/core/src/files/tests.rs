@@ -428,3 +428,33 @@ proptest! {
         prop_assert_eq!(latest, lines.map(|(_, last)| last).into());
     }
 }
+
+proptest! {
+    #[test]
+    fn edits_in_turns_on_one_drive_are_no_conflict_however_little_the_studios_hear(
+        turns in prop::collection::vec((1usize..4, any::<bool>()), 1..7),
+    ) {
+        let mut all = Shoot::default();
+        all.card(1, &[("1.CR3", "raw"), ("1.xmp", "0")]);
+        let mut studios = [STUDIO, LAPTOP].map(|writer| (writer, all.clone(), 0));
+        let mut on_drive = 0;
+        for (turn, (saves, is_online)) in turns.into_iter().enumerate() {
+            let (writer, known, recorded) = &mut studios[turn % 2];
+            if is_online {
+                known.clone_from(&all);
+            }
+            // It reads what it finds on the drive, and then its own saves.
+            for save in on_drive.max(*recorded + 1)..=on_drive + saves {
+                known.edit(*writer, "1.xmp", (&recorded.to_string(), &save.to_string()));
+                let mut list = known.0[known.0.len() - 1].clone();
+                list.0.ingested_ms = 10 * all.0.len() as u64;
+                all.0.push(list);
+                *recorded = save;
+            }
+            on_drive += saves;
+        }
+        let latest = all.shown().into_iter().filter(|file| !file.is_earlier && file.path.ends_with(b".xmp"));
+        let latest = Vec::from_iter(latest.map(|file| all.content(file.places[0]).to_owned()));
+        prop_assert_eq!(latest, [on_drive.to_string()]);
+    }
+}
