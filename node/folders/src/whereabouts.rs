@@ -72,7 +72,7 @@ pub struct Sighting {
     pub birth: Sameness,
     /// Nothing is mounted where the folder's drive belongs, so the directory is on the drive below.
     pub is_beneath: bool,
-    /// Safelight's own folder is in it, or a person has just named it.
+    /// Safelight's own folder is in it, a person has just named it, or it has most of the probes under other names.
     pub is_marked: bool,
     pub is_empty: bool,
     /// Recorded files that were looked for.

@@ -73,6 +73,18 @@ fn a_job_that_moves_to_the_photo_drive_stays_one_shoot_and_is_not_missed() {
 }
 
 #[test]
+fn a_job_that_is_renamed_and_moved_later_stays_one_shoot() {
+    let desk = Desk::new();
+    let renamed = desk.work.join("Miller");
+    fs::rename(&desk.smith, &renamed).expect("renamed");
+    until_recorded(&desk.cluster, "studio", &desk.work, &format!("Miller/{PHOTOS}.xmp"));
+    fs::rename(&renamed, desk.drive.join("Miller")).expect("moved");
+    let status = desk.until_calm("Miller");
+    assert_eq!(column(&status["shoots"], "name"), ["Smith"]);
+    assert_eq!(status["shoots"][0]["files_without_original"].as_u64().unwrap_or(0), 0);
+}
+
+#[test]
 fn a_job_that_is_copied_file_by_file_and_then_deleted_has_moved() {
     let desk = Desk::new();
     let moved = desk.drive.join("Smith");

@@ -113,11 +113,15 @@ fn a_renamed_job_that_became_two_shoots_is_not_deleted_as_a_spare() {
     let mut cluster = Cluster::easily_safe();
     let jobs = cluster.place("Jobs");
     protect(&cluster, &jobs);
-    fs::rename(jobs.join("Adams"), jobs.join("Clark")).expect("renamed");
-    until_recorded(&cluster, "studio", &jobs, "Clark/3.CR3");
     cluster.join_studio("laptop", &["ssd"]);
     cluster.start("laptop");
+    // The laptop would keep the job in its shoot if the studio had recorded the new name.
+    cluster.stop("studio");
+    fs::rename(jobs.join("Adams"), jobs.join("Clark")).expect("renamed");
     cluster.ask("laptop", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    until_recorded(&cluster, "laptop", &jobs, "Clark/3.CR3");
+    cluster.start("studio");
+    until_recorded(&cluster, "studio", &jobs, "Clark/3.CR3");
     until_files(&cluster, "Clark", 3);
     // The check goes by the studio's journal, which has to have the laptop's record.
     cluster.until("studio", "it has the laptop's history", |_| {

@@ -14,7 +14,9 @@ mod identity;
 mod jobs;
 mod keeping;
 mod mishaps;
+mod new_work;
 mod outside;
+mod renamed;
 #[cfg(target_os = "linux")]
 mod restored;
 

@@ -13,21 +13,21 @@ use crate::support::process::Job;
 use crate::support::{Cluster, fs};
 use crate::words;
 
-fn named(status: &Value) -> Vec<&str> {
+pub fn named(status: &Value) -> Vec<&str> {
     let gaps = status["not_backed_up"]["named"].as_array().into_iter().flatten();
     let outside = gaps.filter(|gap| gap["reason"].as_str().is_some_and(|why| why.contains("is outside")));
     outside.filter_map(|gap| gap["path"].as_str()?.rsplit("Finished/Jobs/").next()).collect()
 }
 
 /// Mounts a drive that is not protected, and returns its mount point.
-fn photo_drive(cluster: &Cluster) -> Option<(PathBuf, Plugged)> {
+pub fn photo_drive(cluster: &Cluster) -> Option<(PathBuf, Plugged)> {
     let point = cluster.place("media/Finished");
     let drive = Plugged::of_size(&point, &cluster.place("image"), "ext4", "64M")?;
     Some((point, drive))
 }
 
 /// Restarts the studio so that it searches real drives, and protects `folder`.
-fn protect_with_search(cluster: &mut Cluster, folder: &Path) -> Job {
+pub fn protect_with_search(cluster: &mut Cluster, folder: &Path) -> Job {
     cluster.stop("studio");
     let studio = run_comparing(cluster, &["env", &format!("{QUICK_VARIABLE}=1")]);
     cluster.ask("studio", &words!["watch", "add", folder, "--shoot-per-folder"]).done();
@@ -233,42 +233,6 @@ fn a_catalog_that_was_exported_with_its_job_counts() {
     write(&point, "Jobs/Travel/Travel.lrcat", b"edits on the road");
     let _studio = protect_with_search(&mut cluster, &jobs);
     cluster.until("studio", "it is named", |status| named(status) == ["Travel/Travel.lrcat"]);
-}
-
-#[test]
-fn new_raws_and_catalogs_beside_a_protected_folder_count() {
-    let mut cluster = Cluster::easily_safe();
-    let Some((point, _drive)) = photo_drive(&cluster) else { return };
-    let top = point.join("Jobs");
-    write(&top, "2026/Okafor/1.jpg", b"a photo");
-    for number in 1..=3 {
-        write(&top, &format!("2027/Smith/{number}.NEF"), &vec![number; 5000 + usize::from(number)]);
-        write(&point, &format!("DCIM/100CANON/{number}.CR3"), &vec![number; 7000 + usize::from(number)]);
-        write(&top, &format!("Downloads/{number}.jpg"), &vec![number; 6000 + usize::from(number)]);
-    }
-    write(&top, "Lightroom/Trip.lrcat", b"never protected");
-    write(&top, "Session/S.cosessiondb", b"a session");
-    write(&top, "Albums/digikam4.db", b"nor is this one");
-    // This catalog is as the library has it, but for its log.
-    let catalog = b"SQLite format 3\0 and its pages";
-    write(&top, "Open/Main.lrcat", catalog);
-    write(&top, "Open/Main.lrcat-wal", b"three edits");
-    write(&cluster.place("card"), "Main.lrcat", catalog);
-    cluster.ingest("studio", &cluster.place("card"), "Catalog");
-    let _studio = protect_with_search(&mut cluster, &top.join("2026"));
-    cluster.until("studio", "they are named", |status| {
-        let mut all = named(status);
-        all.sort_unstable();
-        let card_copy = point.join("DCIM/100CANON").display().to_string();
-        all == [
-            &card_copy,
-            "2027/Smith",
-            "Albums/digikam4.db",
-            "Lightroom/Trip.lrcat",
-            "Open/Main.lrcat",
-            "Session/S.cosessiondb",
-        ]
-    });
 }
 
 #[test]

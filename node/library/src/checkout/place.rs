@@ -14,6 +14,7 @@ use safelight_platform::fs::times::nanoseconds;
 use safelight_platform::path::{canonical, real};
 use safelight_proto::vocabulary::Media;
 use safelight_store::db::folders::Place;
+use walkdir::WalkDir;
 
 use super::drive::{as_path, stat};
 use super::staging::is_marked;
@@ -26,6 +27,8 @@ const MAX_DRIVES: usize = 256;
 const NO_DATE_NS: i64 = (10 * 365 + 4) * 86_400 * 1_000_000_000;
 /// The number of levels in which a drive is searched for backup folders.
 const VOLUME_DEPTH: usize = 3;
+/// The limit of a search for files that were renamed.
+const MAX_SEARCHED_ENTRIES: usize = 20_000;
 const CAMERA_FOLDER: &str = "DCIM";
 
 /// The reason why a folder is not found.
@@ -52,6 +55,10 @@ pub fn find(path: &Path, last: Option<&Place>, probes: &Tree, was_here: bool) ->
             seen.birth = compare_birth(last, &top, seen.drive);
             seen.is_beneath = seen.drive != Sameness::Same && lacks_mount(&top, last);
             seen.is_marked |= was_here && top == last.top.as_path() && is_at(last);
+            // Without birth times, as on exFAT, only its files tell the folder from a new one. Another studio may have renamed them.
+            if seen.identity() == Identity::Stranger && seen.drive == Sameness::Same {
+                seen.is_marked = seen.birth == Sameness::Unknown && has_most_at_any_path(&top, probes);
+            }
         }
         Some((top, seen.identity()))
     };
@@ -121,6 +128,16 @@ fn probe(top: &Path, probes: &Tree) -> Sighting {
         matches: found.iter().filter(|resembles| **resembles).count(),
         ..Sighting::default()
     }
+}
+
+/// Whether most of `probes` are somewhere in `top`, by their lengths and dates.
+fn has_most_at_any_path(top: &Path, probes: &Tree) -> bool {
+    let walk = WalkDir::new(top).same_file_system(true).into_iter().flatten().take(MAX_SEARCHED_ENTRIES);
+    let present =
+        walk.filter(|entry| entry.file_type().is_file()).filter_map(|entry| stat(entry.path()).ok());
+    let present = Vec::from_iter(present.filter(|stat| !stat.has_log));
+    let found = files(probes).filter(|(_, file)| present.iter().any(|stat| stat.resembles(file)));
+    2 * found.count() > probes.len()
 }
 
 /// Compares the drive that holds `path` with the folder's, by their ids.

@@ -263,7 +263,9 @@ fn survey(
     protected.extend(library.watches.of_other_studios.lock().iter().cloned());
     // A card's own verdict accounts for its camera folders. A drive with a protected folder is no card, though it may have a copy of one.
     let mut of_card = Vec::from_iter(made_by_cameras(top));
-    of_card.retain(|_| !protected.iter().any(|folder| folder.starts_with(top)));
+    let has_protected_folder = protected.iter().any(|folder| folder.starts_with(top));
+    of_card.retain(|_| !has_protected_folder);
+    let has_volume = library.engine.volumes.all().values().any(|(folder, _)| folder.starts_with(top));
     let search = Search {
         is_home,
         // The home folder is never unplugged.
@@ -272,7 +274,7 @@ fn survey(
         shoots,
         vanished: VanishedPhotos::recent(store, wall_millis()),
         covered: covered.iter().chain(&protected).cloned().chain(of_card).collect(),
-        protected,
+        is_in_use: has_protected_folder || has_volume,
         reported: gaps.keys().map(PathBuf::from).collect(),
         exclusions: Exclusions::new(&WatchSettings::of(store).patterns_of(top)).unwrap_or_default(),
     };

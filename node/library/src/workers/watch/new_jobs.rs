@@ -12,7 +12,9 @@ use safelight_common::{Content, Failure, blocking};
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
 use safelight_folders::names::caseless;
-use safelight_folders::tree::{Path, ancestors, is_frame, join, last_name, parent};
+use safelight_folders::tree::{Path, ancestors, is_frame, join, last_name, parent, path_of};
+use safelight_proto::id::Hash;
+use safelight_proto::journal::FileItem;
 
 use crate::folders::other_jobs::{is_named_after, is_year_or_month};
 use crate::ingest::survey::Source;
@@ -20,6 +22,7 @@ use crate::layout::names;
 use crate::listing::{Listing, shown};
 use crate::lookup::locate::shoots_with;
 use crate::shoots::{ShootView, shoot_called, title};
+use crate::store::with_store;
 
 /// The number of known files in each folder whose shoots are considered.
 const SAMPLES: usize = 4;
@@ -30,6 +33,9 @@ const CATALOG_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The length of a file, and the digest of its first megabyte.
 type Fingerprint = (u64, [u8; 16]);
+
+/// The path and content of a new file that the library has.
+type Sample<'a> = (&'a [u8], Hash);
 
 /// A file at a path that has no record.
 pub struct NewFile {
@@ -83,7 +89,8 @@ impl<'a> NewJobs<'a> {
         let mut matches = Vec::new();
         for (name, samples) in jobs.sampled_shoots().await? {
             let Some(shoot) = Candidate::load(engine, &name).await? else { continue };
-            let folders = jobs.folders_of(&shoot, &samples);
+            let names = jobs.folder_names(&shoot, &samples).await?;
+            let folders = jobs.folders_of(&shoot, &names, &samples);
             matches.extend(folders.into_iter().map(|(folder, shared)| (shared, folder, title(&shoot.view))));
         }
         // Of several shoots for one folder, the last one counts, which shares the most files with it.
@@ -138,8 +145,8 @@ impl<'a> NewJobs<'a> {
         Ok(is_same_job(shared, files.len(), shoot.photos))
     }
 
-    /// The shoots of a few known files from each folder, with the paths of those files.
-    async fn sampled_shoots(&self) -> Result<BTreeMap<String, Vec<&[u8]>>, Failure> {
+    /// The shoots of a few known files from each folder, with those files.
+    async fn sampled_shoots(&self) -> Result<BTreeMap<String, Vec<Sample<'_>>>, Failure> {
         let mut by_folder = BTreeMap::<_, Vec<_>>::new();
         for file in &self.files {
             by_folder
@@ -154,21 +161,47 @@ impl<'a> NewJobs<'a> {
             }
             for (path, content) in known.iter().step_by(known.len().div_ceil(SAMPLES)) {
                 for (shoot, _) in shoots_with(self.engine, *content).await? {
-                    shoots.entry(shoot).or_default().push(*path);
+                    shoots.entry(shoot).or_default().push((*path, content.hash));
                 }
             }
         }
         Ok(shoots)
     }
 
+    /// The names of `shoot`, and those that its folder was renamed to.
+    async fn folder_names(
+        &self,
+        shoot: &Candidate,
+        samples: &[Sample<'_>],
+    ) -> Result<BTreeSet<String>, Failure> {
+        let contents = BTreeSet::from_iter(samples.iter().map(|(_, content)| *content));
+        let histories = with_store(self.engine, move |store| store.keys_with(&contents)).await?;
+        let own = names(self.engine, &shoot.view);
+        let mut all = own.clone();
+        for keys in histories.values() {
+            let is_at_home = |file: &FileItem| !file.is_guest && own.contains(&file.shoot);
+            let at_home = keys.iter().filter(|(_, past)| {
+                past.iter().filter_map(|(_, item)| item.as_ref()?.file()).any(is_at_home)
+            });
+            all.extend(later_names(&Vec::from_iter(at_home.map(|(key, _)| path_of(key))), &own));
+        }
+        Ok(all)
+    }
+
     /// The folders above `samples` that are the job of `shoot`, each with the number of files that prove it.
-    fn folders_of(&self, shoot: &Candidate, samples: &[&[u8]]) -> Vec<(Path, usize)> {
-        let names = names(self.engine, &shoot.view);
+    fn folders_of(
+        &self,
+        shoot: &Candidate,
+        names: &BTreeSet<String>,
+        samples: &[Sample<'_>],
+    ) -> Vec<(Path, usize)> {
         let is_named = |folder: &&[u8]| {
             !is_year_or_month(folder) && names.iter().any(|name| is_named_like(folder, name))
         };
         let mut found = Vec::new();
-        for folder in BTreeSet::from_iter(samples.iter().filter_map(|path| ancestors(path).rfind(is_named))) {
+        for folder in
+            BTreeSet::from_iter(samples.iter().filter_map(|(path, _)| ancestors(path).rfind(is_named)))
+        {
             let files = self.evidence_in(folder);
             let shared = files.iter().filter(|file| shoot.has(file)).count();
             found.extend(is_same_job(shared, files.len(), shoot.photos).then(|| (folder.to_vec(), shared)));
@@ -187,6 +220,20 @@ impl<'a> NewJobs<'a> {
         }
         files
     }
+}
+
+/// The other names of a shoot's folder, from the paths that its files have had: `Smith/RAW/1.CR3` and `Miller/RAW/1.CR3` give "Miller".
+fn later_names(paths: &[&[u8]], shoot_names: &BTreeSet<String>) -> Vec<String> {
+    let is_named = |folder: &&[u8]| shoot_names.iter().any(|name| is_named_like(folder, name));
+    let mut found = Vec::new();
+    for path in paths {
+        let Some(job) = ancestors(path).rfind(is_named) else { continue };
+        let folders = paths.iter().filter_map(|other| other.strip_suffix(&path[job.len()..]));
+        // A subfolder that the files were sorted into is no new name.
+        let renamed = folders.filter(|folder| parent(folder) == parent(job) && !is_year_or_month(folder));
+        found.extend(renamed.map(|folder| String::from_utf8_lossy(last_name(folder)).into_owned()));
+    }
+    found
 }
 
 /// Decides for a folder that has a shoot's name. A single shared file may be a logo, unless little else is there yet.

@@ -84,8 +84,8 @@ pub struct Search<'a> {
     pub store: &'a Store,
     pub shoots: &'a ShootNames,
     pub vanished: VanishedPhotos,
-    /// The folders that this studio or another protects.
-    pub protected: Vec<PathBuf>,
+    /// The drive has a protected folder or a backup folder of this library.
+    pub is_in_use: bool,
     /// Folders that are not searched.
     pub covered: BTreeSet<PathBuf>,
     /// The jobs that had new work at the last search. They are compared in full, however old that work is by now.
@@ -157,7 +157,7 @@ impl Search<'_> {
             }
         }
         // Any other drive may be a client's or a colleague's.
-        let is_owners = !found.is_empty() || self.protected.iter().any(|folder| folder.starts_with(top));
+        let is_owners = !found.is_empty() || self.is_in_use;
         with_new_raws.retain(|_| is_owners);
         for folder in run.beside(&found).into_iter().chain(with_new_raws) {
             if !folder.ancestors().any(|above| above != top && found.contains_key(above)) {
