@@ -33,7 +33,7 @@ const ROWS: [(&str, &str); 13] = [
     (
         "machines",
         "Head.format Process.began Process.twin_seen Admit.node Admit.role Admit.site Delegate.node Node.name Node.addresses Lost.node Lost.lost Retired.node \
-         Node.may_have_backlog Node.paused_until Node.hours Seeding.node Seeding.at Seeding.travels Seeding.vpn \
+         Node.may_have_backlog Node.paused_until Node.hours Node.is_laptop Seeding.node Seeding.at Seeding.travels Seeding.vpn \
          Neighbour.node Neighbour.last_met Neighbour.after_move Neighbour.first_visit Neighbour.ended Remove.node JoinRequest.site JoinRequest.name JoinRequest.comparison \
          Predecessor.node Predecessor.since CutOffVault.node CutOffVault.name JoinReply.refused Confirm.attended Confirm.site Refused.reason",
     ),

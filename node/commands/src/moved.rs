@@ -71,6 +71,7 @@ impl Moved {
         let seeding_at = node.manifest().seeding_at(&id);
         let seen_at = seen_at(node, id);
         let is_explained = node.manifest().explanation(&id).is_some();
+        let is_expected_elsewhere = node.expected_visits().contains_key(&id);
         let explained =
             |explanation| Seeding { node: id, at: seeding_at.clone(), explanation: Some(explanation) };
         match self.instead {
@@ -79,7 +80,9 @@ impl Moved {
             Some(NotMoved::NotYet) if seeding_at.is_some() || seen_at.is_some() => {
                 Ok(Seeding::new(id, seeding_at.or(seen_at)))
             }
-            None if seeding_at.is_some() || seen_at.is_some() || is_explained => Ok(Seeding::new(id, None)),
+            None if seeding_at.is_some() || seen_at.is_some() || is_explained || is_expected_elsewhere => {
+                Ok(Seeding::new(id, None))
+            }
             Some(NotMoved::NotYet) | None => Err(MovedError::IsAtItsPlace { node: self.node }),
         }
     }

@@ -106,6 +106,7 @@ impl Running {
             site: loaded.identity.site.clone(),
             reading_key: loaded.identity.reading_key.as_ref().map(ReadingKey::from_secret),
             trust_declared: loaded.trust_declared,
+            is_laptop: loaded.is_laptop,
             core,
             store: Arc::clone(&loaded.store),
             home: HomeDisk::new(loaded.dir.clone(), Arc::clone(loaded.store.reserve())),
@@ -214,6 +215,7 @@ pub struct Loaded {
     pub trust_declared: bool,
     /// The node is a computer that may have folders and guests, and will report which of its drives are free of them.
     pub reports_erasable: bool,
+    is_laptop: bool,
     dir: PathBuf,
     pub(crate) store: Arc<Store>,
     pub(crate) tended: Option<Arc<Tended>>,
@@ -255,9 +257,12 @@ impl Loaded {
         node.remember(store.memory()?);
         let (names, volumes) = (Names::new(store.sizes()?), store.volumes()?);
         let trust_declared = std::env::var_os("SAFELIGHT_TRUST_DECLARED").is_some_and(|value| value == "1");
+        let is_laptop =
+            identity.reading_key.is_some() && !trust_declared && safelight_platform::host::is_laptop();
         Ok(Self {
             identity,
             trust_declared,
+            is_laptop,
             dir,
             store,
             tended: None,

@@ -43,6 +43,8 @@ pub struct NodeInfo {
     /// Other nodes' volumes that it has found among its own mounts, and when: milliseconds since 1970.
     pub sightings: BTreeMap<VolumeId, u64>,
     pub shared_folders: SharedFolders,
+    /// It is a studio with a battery.
+    pub is_laptop: bool,
 }
 
 /// A studio's report on folders that other studios may also protect. Each folder is identified by a fingerprint.
@@ -174,6 +176,7 @@ pub(super) fn to_schema(b: &NodeInfo) -> schema::Node {
         mounted_shares: b.shared_folders.mounted.iter().copied().collect(),
         scans_requested: scans_to_schema(&b.shared_folders.requested),
         scans_completed: scans_to_schema(&b.shared_folders.completed),
+        is_laptop: b.is_laptop,
     }
 }
 
@@ -272,5 +275,6 @@ pub(super) fn from_schema(b: schema::Node) -> Result<NodeInfo> {
             requested: scans_from_schema(&b.scans_requested),
             completed: scans_from_schema(&b.scans_completed),
         },
+        is_laptop: b.is_laptop,
     })
 }

@@ -173,7 +173,8 @@ fn shared_folders_round_trip() {
 fn meetings_and_their_explanations_round_trip() {
     let met = |(n, visit)| (NodeId([n; 32]), Neighbour { last_met: 7, after_move: Hlc(8), visit });
     let neighbours = [(1, Visit::First), (2, Visit::Ended), (3, Visit::Regular)].map(met).into();
-    let node = Body::from(NodeInfo { name: "laptop".into(), neighbours, ..NodeInfo::default() });
+    let node =
+        Body::from(NodeInfo { name: "laptop".into(), neighbours, is_laptop: true, ..NodeInfo::default() });
     let explained = |why| Body::Seeding(Seeding { node: NodeId([1; 32]), at: None, explanation: Some(why) });
     for body in [node, explained(Explanation::Travels), explained(Explanation::Vpn)] {
         let record = Record::sign(LIBRARY, Hlc::at(1_000), body, &key());

@@ -1,11 +1,13 @@
 //! Questions to the owner: where a computer really is, and whether a new drive replaces a silent one.
 
+use std::collections::BTreeSet;
+
 use safelight_common::notice::{public, terminal};
 use safelight_common::{Notice, Step, Verdict, notice};
 use safelight_core::node::{Meeting, Node, Replacement};
 use safelight_engine::resolve::nodes_named;
 use safelight_proto::id::{NodeId, VolumeId};
-use safelight_proto::vocabulary::Role;
+use safelight_proto::vocabulary::{Role, Site};
 
 /// A computer, as a question names it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -116,8 +118,30 @@ pub(crate) fn warnings(node: &Node, verdict: Verdict) -> Vec<Notice> {
             warnings.push(reminder);
         }
     }
+    if verdict >= Verdict::AtRisk {
+        warnings.extend(expected_laptops(node));
+    }
     warnings.extend(sighted_drives(node, verdict));
     warnings
+}
+
+/// Explains why a laptop counts at a place where it has not been seen.
+fn expected_laptops(node: &Node) -> Vec<Notice> {
+    let meetings = node.meetings();
+    let mut expected = node.expected_visits();
+    expected.retain(|laptop, _| meetings.iter().all(|meeting| meeting.visitor != *laptop));
+    let explain = |(laptop, sites): (NodeId, BTreeSet<Site>)| {
+        let sites = Vec::from_iter(sites.iter().map(Site::to_string)).join(" or ");
+        let stays = Step::Moved { node: argument(node, &laptop) };
+        notice!(
+            "also-at-place",
+            "{} can be taken to {}, so it does not count as an off-site backup for that place. If it never goes there: {}",
+            public(&node.name_of(&laptop)),
+            public(&sites),
+            stays
+        )
+    };
+    expected.into_iter().map(explain).collect()
 }
 
 /// Warns of drives that were seen on another computer. Drives often move between studios, so a studio's drive is reported only

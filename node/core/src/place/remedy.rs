@@ -245,6 +245,9 @@ impl WhatIf<'_> {
         for (at, (site, media)) in sites.iter().zip(media).enumerate() {
             let id = VolumeId([0xff - at as u8; VolumeId::LEN]);
             let site = site.cloned().or_else(|| self.unused_site(at))?;
+            // If a site has only laptops, a drive that is added there travels with them.
+            let there = self.topology.volumes().iter().filter(|volume| volume.site == site);
+            let also_at = there.map(|volume| volume.also_at.clone()).reduce(|all, one| &all & &one);
             topology = topology.with_volume(VolumeView {
                 id,
                 name: String::new(),
@@ -254,7 +257,7 @@ impl WhatIf<'_> {
                 media: *media,
                 free: room[at],
                 used: 0,
-                also_at: Default::default(),
+                also_at: also_at.unwrap_or_default(),
                 same_drive_as: Default::default(),
                 maybe_same_drive_as: Default::default(),
                 domain: None,

@@ -64,6 +64,7 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
         sightings,
         backlog,
         predecessors,
+        is_laptop: engine.is_laptop,
         shared_folders: shared_folders(engine).await?,
         first: settings::first_shoot(&engine.store),
         paused_until: gate.and_then(|gate| gate.pause()).map_or(0, |pause| pause.until_ms),

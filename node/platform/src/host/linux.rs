@@ -25,24 +25,29 @@ pub fn uptime_ms() -> u64 {
     now.tv_sec.unsigned_abs() * 1000 + now.tv_nsec.unsigned_abs() / 1_000_000
 }
 
+const POWER_SUPPLIES: &str = "/sys/class/power_supply";
+
+pub fn is_laptop() -> bool {
+    has_supply_with(Path::new(POWER_SUPPLIES), "type", "Battery")
+}
+
 pub fn may_stay_awake() -> bool {
-    is_laptop_on_mains(Path::new("/sys/class/power_supply"))
+    is_laptop_on_mains(Path::new(POWER_SUPPLIES))
 }
 
 /// Servers and NAS boxes list no battery, and are left alone.
 fn is_laptop_on_mains(supplies: &Path) -> bool {
-    let supplies: Vec<_> =
-        fs::read_dir(supplies).into_iter().flatten().flatten().map(|entry| entry.path()).collect();
-    let any_says = |name: &str, value: &str| {
-        supplies.iter().any(|supply| {
-            let says = |name: &str, value: &str| {
-                fs::read_to_string(supply.join(name)).is_ok_and(|text| text.trim() == value)
-            };
-            // A mouse has a battery, too.
-            says(name, value) && !says("scope", "Device")
-        })
-    };
-    any_says("type", "Battery") && any_says("online", "1")
+    has_supply_with(supplies, "type", "Battery") && has_supply_with(supplies, "online", "1")
+}
+
+fn has_supply_with(supplies: &Path, name: &str, value: &str) -> bool {
+    fs::read_dir(supplies).into_iter().flatten().flatten().any(|supply| {
+        let says = |name: &str, value: &str| {
+            fs::read_to_string(supply.path().join(name)).is_ok_and(|text| text.trim() == value)
+        };
+        // A mouse has a battery, too.
+        says(name, value) && !says("scope", "Device")
+    })
 }
 
 pub fn request(reason: &str) -> io::Result<Request> {

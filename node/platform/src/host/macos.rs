@@ -30,6 +30,11 @@ pub fn may_stay_awake() -> bool {
     output_of(Command::new("/usr/bin/pmset").args(["-g", "ps"])).is_ok_and(|said| said.contains("'AC Power'"))
 }
 
+pub fn is_laptop() -> bool {
+    output_of(Command::new("/usr/bin/pmset").args(["-g", "ps"]))
+        .is_ok_and(|said| said.contains("InternalBattery"))
+}
+
 pub fn request(_reason: &str) -> io::Result<Request> {
     Request::start(Command::new("/usr/bin/caffeinate").arg("-i"))
 }

@@ -54,6 +54,11 @@ pub fn may_stay_awake() -> bool {
     sys::may_stay_awake()
 }
 
+/// Whether this machine has a battery of its own.
+pub fn is_laptop() -> bool {
+    sys::is_laptop()
+}
+
 /// Keeps the machine from falling asleep until it is dropped, or this process ends. The screen may still go dark.
 pub struct StayAwake {
     _request: sys::Request,

@@ -77,6 +77,22 @@ fn a_laptop_still_counts_at_the_studio_at_night_and_after_a_restart() {
 }
 
 #[test]
+fn a_laptop_counts_at_the_studio_before_its_first_visit_unless_the_owner_says_that_it_stays() {
+    let mut world = with_laptop("home");
+    assert!(visited(&world, LAPTOP).is_empty());
+    let info = NodeInfo { name: "laptop".into(), is_laptop: true, ..NodeInfo::default() };
+    world.tell(LAPTOP, Event::Say(vec![info.into()]));
+    world.pass(2_000);
+    assert_eq!(visited(&world, LAPTOP), ["studio"]);
+    assert!(visited(&world, DESKTOP).is_empty());
+
+    explain(&mut world, DESKTOP, LAPTOP, None);
+    assert!(visited(&world, LAPTOP).is_empty());
+    explain(&mut world, DESKTOP, LAPTOP, Some(Explanation::Travels));
+    assert_eq!(visited(&world, LAPTOP), ["studio"]);
+}
+
+#[test]
 fn a_visit_at_the_friends_moves_only_the_laptop_and_ends_by_itself() {
     let mut world = with_laptop("studio");
     ingested(&mut world, DESKTOP, 80, 1);

@@ -49,9 +49,32 @@ impl State {
         pairs.iter().filter_map(|(one, other)| self.meeting(*one, *other, &pairs)).collect()
     }
 
-    /// For each computer that has been seen elsewhere, the other sites that it counts as lost with.
+    /// For each laptop, the sites of the owner's other studios. A first visit is observed too late to move any shards, and not at all
+    /// if the laptop is closed, so it is expected until the owner says that the laptop stays at its own site.
+    pub fn expected_visits(&self) -> BTreeMap<NodeId, BTreeSet<Site>> {
+        let manifest = self.manifest();
+        let members = manifest.members().iter().map(|(id, _)| *id);
+        let studios = Vec::from_iter(members.filter(|id| self.is_studio(id) && self.may_still_exist(id)));
+        let sites = BTreeSet::from_iter(studios.iter().filter_map(|id| manifest.stands_at(id)));
+        let mut expected = BTreeMap::new();
+        for id in studios.into_iter().filter(|id| self.is_portable(id)) {
+            let mut others = sites.clone();
+            others.retain(|site| manifest.stands_at(&id).as_ref() != Some(site));
+            expected.extend((!others.is_empty()).then_some((id, others)));
+        }
+        expected
+    }
+
+    fn is_portable(&self, node: &NodeId) -> bool {
+        let manifest = self.manifest();
+        let is_laptop = manifest.node(node).is_some_and(|info| info.is_laptop);
+        let stays = manifest.arrived_at(node) != Hlc::default();
+        is_laptop && !stays || manifest.explanation(node) == Some(Explanation::Travels)
+    }
+
+    /// For each computer that has been seen or is expected elsewhere, the other sites that it counts as lost with.
     pub fn visited_sites(&self) -> BTreeMap<NodeId, BTreeSet<Site>> {
-        let mut visited: BTreeMap<NodeId, BTreeSet<Site>> = BTreeMap::new();
+        let mut visited = self.expected_visits();
         for meeting in self.meetings() {
             visited.entry(meeting.visitor).or_default().insert(meeting.host_site);
             if meeting.is_mutual {

@@ -85,6 +85,16 @@ fn one_site_is_at_risk_and_told_to_add_another() {
 }
 
 #[test]
+fn a_drive_on_a_travelling_laptop_is_not_proposed_as_the_second_place() {
+    let mut volumes = topology(&[("studio", "ssd"), ("studio", "hdd"), ("home", "ssd")]).volumes().to_vec();
+    volumes[2].also_at = [site("studio")].into();
+    let judgement =
+        judge(&Topology::new(volumes), &rule("3-2-1"), &rates(), None, &[roll(1, 1, &[1, 2, 3], 5)]);
+    let [one] = &additions(judgement)[..] else { panic!("one drive is enough") };
+    assert_eq!(one.site, None);
+}
+
+#[test]
 fn a_missing_medium_is_named() {
     let disks = topology(&[("studio", "hdd"), ("friend", "hdd"), ("home", "hdd")]);
     let judgement =

@@ -63,8 +63,8 @@ async fn computer(page: Page, Path(id): Path<String>) -> Shown {
                 }
             } @else if !also_at.is_empty() {
                 section.card.stack.hint {
-                    p { "It was on the same network as a computer at " (also_at.join(" and ")) ", so it also counts as being there." }
-                    (page.button("That is over", "/places/moved", &[("computer", &id)]))
+                    p { "It also counts as being at " (also_at.join(" and ")) ", because it is a laptop or has been on the network there." }
+                    (page.button("It stays at its own place", "/places/moved", &[("computer", &id)]))
                 }
             }
             @if is_other && node.role == "studio" { (super::super::moving::replace_button(&page, node)) }
