@@ -105,9 +105,10 @@ fn whole_photoshop(file: Span) -> Option<()> {
     }
 }
 
-/// Programs append what is no box, so only those with the content and its index are asked for.
+/// The media data and its index must both be there, and whole. Other boxes are not checked, since programs append data that is no box.
 fn whole_boxes(file: Span) -> Option<()> {
     let mut has_index = false;
+    let mut has_data = false;
     let mut at = 0;
     for (name, body) in boxes::children(file) {
         let length = match file.be::<4>(at)? {
@@ -115,13 +116,15 @@ fn whole_boxes(file: Span) -> Option<()> {
             length => length,
         };
         let is_index = matches!(&name, b"moov" | b"meta");
-        if is_index || &name == b"mdat" {
+        let is_data = &name == b"mdat";
+        if is_index || is_data {
             file.part(at, length)?;
         }
         has_index |= is_index;
+        has_data |= is_data;
         at = body.offset + body.length - file.offset;
     }
-    has_index.then_some(())
+    (has_index && has_data).then_some(())
 }
 
 #[cfg(test)]
@@ -142,11 +145,13 @@ mod tests {
         let psd = photoshop(1, b"\0\0\0\x06layers\0\0pixels");
         let psb = photoshop(2, b"\0\0\0\0\0\0\0\x06layers\0\x01\0\0\0\x02\0\0\0\x04pixels");
         let film = b"\0\0\0\x08ftyp\0\0\0\x0emdatframes\0\0\0\x0dmoovindex";
+        let cr3 = b"\0\0\0\x08ftyp\0\0\0\x0dmoovindex\0\0\0\x0fuuidpreview\0\0\0\x0emdatsensor";
+        let heif = b"\0\0\0\x08ftyp\0\0\0\x0dmetaindex\0\0\0\x0dmdattiles";
         // Raw format 4, with two rows of 14 pixels.
         let tags = [(0x02_u16, 14), (0x03, 2), (0x0a, 12), (0x2d, 4), (0x118, 74)]
             .map(|(tag, value)| [&tag.to_le_bytes()[..], &[4, 0, 1, 0, 0, 0, value, 0, 0, 0]].concat());
         let rw2 = [&b"IIU\0\x08\0\0\0\x05\0"[..], &tags.concat(), &[0; 4], &[7; 32]].concat();
-        for file in [&tiff[..], &rw2, &psd, &psb, film, b"RIFF\x09\0\0\0WAVEsound"] {
+        for file in [&tiff[..], &rw2, &psd, &psb, film, cr3, heif, b"RIFF\x09\0\0\0WAVEsound"] {
             assert!(!examine(&[file, b"and a trailer"].concat(), Want::Facts).is_cut_short);
             for bytes in 8..=file.len() {
                 let part = &file[..bytes];
