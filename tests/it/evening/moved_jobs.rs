@@ -85,6 +85,25 @@ fn a_job_that_is_renamed_and_moved_later_stays_one_shoot() {
 }
 
 #[test]
+fn a_job_that_is_freed_is_not_missed_in_a_protected_folder_inside_the_first() {
+    let cluster = Cluster::easily_safe();
+    let drive = cluster.place("Photos");
+    let jobs = drive.join("Jobs");
+    (1..=PHOTOS).for_each(|at| drop(one(&jobs, &format!("Smith/{at}.CR3"), at, 50_000)));
+    for (top, job) in [(&jobs, "Smith"), (&drive, "Jobs/Smith")] {
+        cluster.ask("studio", &words!["watch", "add", top, "--shoot-per-folder"]).done();
+        until_recorded(&cluster, "studio", top, &format!("{job}/{PHOTOS}.CR3"));
+    }
+    cluster.until("studio", "all is stored", |status| status["verdict"] == "safe");
+    let freed = cluster.ask("studio", &words!["working", "free", "Smith", "--folder", drive]).done();
+    assert!(!jobs.join("Smith/1.CR3").exists(), "{freed:#}");
+    write(&jobs, "Jones/1.jpg", b"a later job");
+    until_recorded(&cluster, "studio", &jobs, "Jones/1.jpg");
+    let status = cluster.status("studio");
+    assert!(!warns(&status, "missing"), "{status:#}");
+}
+
+#[test]
 fn a_job_that_is_copied_file_by_file_and_then_deleted_has_moved() {
     let desk = Desk::new();
     let moved = desk.drive.join("Smith");

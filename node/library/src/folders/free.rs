@@ -1,18 +1,22 @@
 //! Takes files out of a folder that are, byte for byte, what the library rebuilds from its pieces now.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
 use safelight_common::Failure;
 use safelight_folders::checkout::Refusal;
-use safelight_folders::tree::{files, package, parent};
+use safelight_folders::tree::{bare, files, package, parent};
 use safelight_folders::wanted::take_out;
 use safelight_platform::fs::tags;
-use safelight_proto::journal::Presence;
+use safelight_platform::path::portable;
+use safelight_proto::id::Hash;
+use safelight_proto::journal::{Item, Presence};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::back::Chosen;
 use crate::checkout::account::text;
+use crate::checkout::folder::Folder;
 use crate::checkout::writer::CHANGED;
 use crate::checkout::{Checkout, Manner};
 use crate::sqlite::is_database;
@@ -68,6 +72,13 @@ pub async fn free(checkout: &Checkout, chosen: Chosen) -> Result<FreedDoc, Failu
             Box::new(move |scan, _, _| take_out(scan, &|path, item| going.get(path) == Some(item))),
         )
         .await?;
+    if checkout.manner != Manner::Rehearsal {
+        let removed = done
+            .steps()
+            .filter_map(|(path, step)| Some((checkout.mounted.drive.at(path), step.discarded()?.hash)));
+        let removed = Vec::from_iter(removed);
+        folder.with(move |folder| record_in_nested_folders(folder, &removed)).await?;
+    }
     let mut freed = FreedDoc { kept, dry_run: checkout.manner == Manner::Rehearsal, ..FreedDoc::default() };
     for file in done.steps().filter_map(|(_, step)| step.discarded()) {
         (freed.files, freed.bytes) = (freed.files + 1, freed.bytes + file.bytes);
@@ -83,4 +94,27 @@ pub async fn free(checkout: &Checkout, chosen: Chosen) -> Result<FreedDoc, Failu
         ));
     }
     Ok(freed)
+}
+
+/// Marks the `removed` files as freed in the protected folders that contain `folder` or lie in it, which would otherwise miss them. Blocks.
+fn record_in_nested_folders(folder: &Folder, removed: &[(PathBuf, Hash)]) -> Result<(), Failure> {
+    for other in Folder::all(&folder.library).iter().filter(|other| other.id != folder.id && other.is_here())
+    {
+        let top = other.last_top();
+        let inside = removed
+            .iter()
+            .filter_map(|(path, hash)| Some((portable(path.strip_prefix(&top).ok()?).into_owned(), *hash)));
+        let inside = BTreeMap::from_iter(inside);
+        if inside.is_empty() {
+            continue;
+        }
+        let _alone = other.lock();
+        let records = other.recorded(|path, item| {
+            item.file().is_some_and(|file| inside.get(path) == Some(&file.hash) && file.other.is_none())
+        })?;
+        let freed =
+            files(&records).map(|(path, file)| (path.clone(), Some(Item::File(bare(file, Presence::Freed)))));
+        other.record(&freed.collect())?;
+    }
+    Ok(())
 }
