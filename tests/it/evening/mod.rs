@@ -15,6 +15,7 @@ mod pages;
 mod shared_drives;
 #[cfg(target_os = "linux")]
 mod shared_folders;
+mod shared_takeover;
 
 use std::path::Path;
 

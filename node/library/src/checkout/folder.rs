@@ -15,8 +15,7 @@ use safelight_folders::lineage::Author;
 use safelight_folders::names::NameRules;
 use safelight_folders::scan::{Scan, Scope, scan};
 use safelight_folders::tree::{Edits, Tree, is_frame, looks_damaged, parent};
-use safelight_folders::view::{confined, latest};
-use safelight_folders::wanted::{inherit, on_another_drive};
+use safelight_folders::wanted::on_another_drive;
 use safelight_folders::whereabouts::{DriveId, Identity, Sameness};
 use safelight_platform::device::{has_windows_names, keeps_change_times};
 use safelight_platform::fs::access::is_closed_for_privacy;
@@ -185,17 +184,6 @@ impl Folder {
 
     pub fn record(&self, edits: &Edits) -> Result<(), Failure> {
         if edits.is_empty() { Ok(()) } else { self.change(edits, |_| ()) }
-    }
-
-    /// Takes in what a moment of another branch or computer has, as missing.
-    pub fn inherit(
-        &self,
-        history: HistoryId,
-        moment: u64,
-        change: impl Fn(&mut FolderState),
-    ) -> Result<(), Failure> {
-        let theirs = latest(confined(self.store().tree(history, moment)?));
-        self.change(&inherit(&self.recorded(|_, _| true)?, &theirs), change)
     }
 
     /// Finds the folder. If another stands in for it, what that lacks is missing. A folder that a person has just named, or that

@@ -10,6 +10,7 @@ pub mod contents;
 pub mod drive;
 pub mod error;
 pub mod folder;
+pub(crate) mod inherit;
 pub mod job;
 pub mod origins;
 pub(crate) mod place;

@@ -8,21 +8,19 @@ use safelight_common::units::counted;
 use safelight_common::{Failure, Notice, Reporter, Step, notice};
 use safelight_engine::Engine;
 use safelight_folders::history::{History, folders_at};
-use safelight_folders::later_saves::{Past, Side, Sighting, differences, later_saves, live};
+use safelight_folders::later_saves::{Side, differences, later_saves, live};
 use safelight_folders::lineage::id;
-use safelight_folders::tree::{
-    Edits, Path, Tree, ancestors, apply, file_at, is_missing, join, last_name, missing, path_of,
-};
+use safelight_folders::tree::{Edits, Path, Tree, ancestors, apply, join, last_name};
 use safelight_folders::view::{confined, latest};
 use safelight_proto::id::NodeId;
 use safelight_proto::journal::{FileItem, Item, Subject};
-use safelight_store::db::jobs::Keys;
 use safelight_store::{Store, StoreError};
 
 use super::refill::count;
 use super::{Studios, all};
 use crate::checkout::account::text;
 use crate::checkout::folder::Folder;
+use crate::checkout::inherit::{as_missing, past};
 use crate::checkout::origins::history_path;
 use crate::store::with_store;
 
@@ -79,8 +77,8 @@ impl Twins {
             };
             let different = differences(&theirs, tree).chain(differences(tree, &theirs));
             let keys = store.keys_with(&different.map(|(_, file)| file.hash).collect())?;
-            let own_past = past(&keys, &self.own, &Overlap::default());
-            let their_past = past(&keys, slice::from_ref(other), &overlap);
+            let own_past = past(&keys, &self.own, |path| Some(path.to_vec()));
+            let their_past = past(&keys, slice::from_ref(other), |path| overlap.own_path(path));
             let edits =
                 later_saves(&Side { tree, past: &own_past }, &Side { tree: &theirs, past: &their_past });
             let saves = edits.values().flatten().filter_map(Item::file).count() as u64;
@@ -158,7 +156,6 @@ fn unsure_notice(studio: &str, other: &History) -> Notice {
 }
 
 /// The path of one folder in two trees. It is empty where that folder is the top.
-#[derive(Default)]
 struct Overlap {
     in_own: Path,
     in_theirs: Path,
@@ -185,24 +182,8 @@ pub async fn await_later_saves(folder: &Folder, reporter: &Reporter) -> Result<(
     let record = move |folder: &Folder| {
         let _alone = folder.lock();
         let recorded = folder.recorded(|_, _| true)?;
-        let mut edits = twins.merge(folder.store(), &mut latest(recorded.clone()), &reporter)?;
-        // Files that are in the folder stay as they are.
-        edits.retain(|path, _| {
-            recorded.get(path).is_none_or(|item| is_missing(item) || matches!(item, Item::Awaited(_)))
-        });
-        for (path, item) in &mut edits {
-            let before = file_at(&recorded, path);
-            let occupant = before.and_then(|file| file.other.clone());
-            *item = match item.take() {
-                Some(Item::File(later)) => {
-                    let doubt = before.and_then(|file| file.doubt);
-                    Some(Item::File(FileItem { other: occupant, doubt, ..missing(&later, None) }))
-                }
-                Some(other) => Some(Item::Awaited(other.into())),
-                None => recorded.get(path).filter(|_| occupant.is_some()).cloned(),
-            };
-        }
-        folder.record(&edits)
+        let edits = twins.merge(folder.store(), &mut latest(recorded.clone()), &reporter)?;
+        folder.record(&as_missing(edits, &recorded))
     };
     folder.with(record).await
 }
@@ -249,23 +230,4 @@ impl Found {
         let below = by_folder.into_iter().find(|(_, paths)| is_half(paths)).map(|(top, _)| top.to_vec());
         Ok(Self { below, is_anywhere: is_half(&anywhere), own_subfolders })
     }
-}
-
-fn past(keys: &Keys, histories: &[History], overlap: &Overlap) -> Past {
-    let mut past = Past::new();
-    for (history, keys) in histories.iter().filter_map(|history| Some((history, keys.get(&history.id)?))) {
-        let times = BTreeMap::from_iter(history.moments.iter().map(|mark| (mark.id, mark.time_ms)));
-        for (key, states) in keys {
-            let Some(path) = overlap.own_path(path_of(key)) else { continue };
-            for (moment, file) in
-                states.iter().filter_map(|(moment, item)| Some((moment, item.as_ref()?.file()?)))
-            {
-                let since_ms = times.get(moment).copied().unwrap_or(history.began_ms);
-                let first = Sighting { id: id(file), since_ms, modified_ns: file.modified_ns };
-                let sighting = past.entry((path.clone(), file.hash)).or_insert(first);
-                sighting.modified_ns = sighting.modified_ns.max(file.modified_ns);
-            }
-        }
-    }
-    past
 }
