@@ -90,6 +90,7 @@ fn a_job_that_is_freed_is_not_missed_in_a_protected_folder_inside_the_first() {
     let drive = cluster.place("Photos");
     let jobs = drive.join("Jobs");
     (1..=PHOTOS).for_each(|at| drop(one(&jobs, &format!("Smith/{at}.CR3"), at, 50_000)));
+    write(&jobs, "Okafor/1.jpg", b"a job that stays");
     for (top, job) in [(&jobs, "Smith"), (&drive, "Jobs/Smith")] {
         cluster.ask("studio", &words!["watch", "add", top, "--shoot-per-folder"]).done();
         until_recorded(&cluster, "studio", top, &format!("{job}/{PHOTOS}.CR3"));
@@ -99,8 +100,8 @@ fn a_job_that_is_freed_is_not_missed_in_a_protected_folder_inside_the_first() {
     assert!(!jobs.join("Smith/1.CR3").exists(), "{freed:#}");
     write(&jobs, "Jones/1.jpg", b"a later job");
     until_recorded(&cluster, "studio", &jobs, "Jones/1.jpg");
-    let status = cluster.status("studio");
-    assert!(!warns(&status, "missing"), "{status:#}");
+    let inner = cluster.ask("studio", &words!["working", "--folder", jobs]).json();
+    assert!(inner["files"] == 2 && inner["missing"] == 0, "{inner:#}");
 }
 
 #[test]
