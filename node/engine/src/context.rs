@@ -41,7 +41,7 @@ pub struct Engine {
     pub reading_key: Option<ReadingKey>,
     /// Whether declarations of drives and machines are taken as they are.
     pub trust_declared: bool,
-    /// It is a studio with a battery. Never set while declarations are trusted.
+    /// This computer has a battery. Never set while declarations are trusted.
     pub(crate) is_laptop: bool,
     /// Sends events and queries to the core.
     pub core: Core,

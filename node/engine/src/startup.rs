@@ -106,7 +106,8 @@ impl Running {
             site: loaded.identity.site.clone(),
             reading_key: loaded.identity.reading_key.as_ref().map(ReadingKey::from_secret),
             trust_declared: loaded.trust_declared,
-            is_laptop: loaded.is_laptop,
+            // A guest's node runs on a colleague's computer, and a bucket's on a studio.
+            is_laptop: loaded.is_laptop && loaded.reports_erasable,
             core,
             store: Arc::clone(&loaded.store),
             home: HomeDisk::new(loaded.dir.clone(), Arc::clone(loaded.store.reserve())),
@@ -257,8 +258,7 @@ impl Loaded {
         node.remember(store.memory()?);
         let (names, volumes) = (Names::new(store.sizes()?), store.volumes()?);
         let trust_declared = std::env::var_os("SAFELIGHT_TRUST_DECLARED").is_some_and(|value| value == "1");
-        let is_laptop =
-            identity.reading_key.is_some() && !trust_declared && safelight_platform::host::is_laptop();
+        let is_laptop = !trust_declared && safelight_platform::host::is_laptop();
         Ok(Self {
             identity,
             trust_declared,

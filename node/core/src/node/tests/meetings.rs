@@ -1,6 +1,6 @@
 //! Computers that meet on a local network count as lost together.
 
-use safelight_proto::record::{Explanation, Seeding};
+use safelight_proto::record::{Explanation, Lost, Seeding};
 
 use super::repair::newcomer;
 use super::verdict::verdict;
@@ -93,6 +93,33 @@ fn a_laptop_counts_at_the_studio_before_its_first_visit_unless_the_owner_says_th
 }
 
 #[test]
+fn a_vault_that_is_a_laptop_or_travels_counts_at_the_studio_too() {
+    let mut world = three_sites();
+    let info = NodeInfo { name: "friend".into(), is_laptop: true, ..NodeInfo::default() };
+    world.tell(FRIEND, Event::Say(vec![info.into()]));
+    explain(&mut world, DESKTOP, 3, Some(Explanation::Travels));
+    assert_eq!([FRIEND, 3].map(|vault| visited(&world, vault)), [["studio"], ["studio"]]);
+}
+
+#[test]
+fn a_laptop_still_counts_at_the_studio_when_the_desktop_there_is_lost() {
+    let mut world = with_laptop("home");
+    explain(&mut world, DESKTOP, LAPTOP, Some(Explanation::Travels));
+    world.part_from_all(DESKTOP);
+    world.tell(LAPTOP, Event::Say(vec![Body::Lost(Lost { node: id(DESKTOP), lost: true })]));
+    world.pass(2_000);
+    assert!(world.node(LAPTOP).manifest().is_lost(&id(DESKTOP)));
+    assert_eq!(world.node(LAPTOP).visited_sites()[&id(LAPTOP)], [site("studio")].into());
+}
+
+#[test]
+fn a_computer_that_travels_to_an_unknown_place_counts_at_all_but_the_cloud() {
+    let mut world = three_sites();
+    explain(&mut world, DESKTOP, DESKTOP, Some(Explanation::Travels));
+    assert_eq!(visited(&world, DESKTOP), ["friend"]);
+}
+
+#[test]
 fn a_visit_at_the_friends_moves_only_the_laptop_and_ends_by_itself() {
     let mut world = with_laptop("studio");
     ingested(&mut world, DESKTOP, 80, 1);
@@ -107,9 +134,11 @@ fn a_visit_at_the_friends_moves_only_the_laptop_and_ends_by_itself() {
             meetings.iter().all(|met| met.visitor == id(LAPTOP)),
             "the desktop has not seen the friend's NAS"
         );
-        explain(&mut world, DESKTOP, LAPTOP, Some(Explanation::Travels));
-        assert!(visited(&world, FRIEND).is_empty());
-        assert_eq!(verdict(&world, DESKTOP), Verdict::Safe);
+        if !is_first_visit {
+            explain(&mut world, DESKTOP, LAPTOP, Some(Explanation::Travels));
+            assert!(visited(&world, FRIEND).is_empty());
+            assert_eq!(verdict(&world, DESKTOP), Verdict::Safe);
+        }
         set_neighbours(&mut world, LAPTOP, FRIEND, false);
         world.pass(16 * MINUTE);
         assert_eq!(visited(&world, LAPTOP).is_empty(), is_first_visit);

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::NodeId;
 use safelight_proto::record::{Explanation, Hlc, Visit};
-use safelight_proto::vocabulary::Site;
+use safelight_proto::vocabulary::{Media, Site};
 
 use crate::node::state::State;
 
@@ -49,27 +49,39 @@ impl State {
         pairs.iter().filter_map(|(one, other)| self.meeting(*one, *other, &pairs)).collect()
     }
 
-    /// For each laptop, the sites of the owner's other studios. A first visit is observed too late to move any shards, and not at all
-    /// if the laptop is closed, so it is expected until the owner says that the laptop stays at its own site.
+    /// For each portable computer, the other sites that it may be carried to. A first visit is observed too late to move any shards,
+    /// and not at all if the visitor is switched off, so visits are expected until the owner says that it stays at its own site.
     pub fn expected_visits(&self) -> BTreeMap<NodeId, BTreeSet<Site>> {
-        let manifest = self.manifest();
-        let members = manifest.members().iter().map(|(id, _)| *id);
-        let studios = Vec::from_iter(members.filter(|id| self.is_studio(id) && self.may_still_exist(id)));
-        let sites = BTreeSet::from_iter(studios.iter().filter_map(|id| manifest.stands_at(id)));
-        let mut expected = BTreeMap::new();
-        for id in studios.into_iter().filter(|id| self.is_portable(id)) {
-            let mut others = sites.clone();
-            others.retain(|site| manifest.stands_at(&id).as_ref() != Some(site));
-            expected.extend((!others.is_empty()).then_some((id, others)));
-        }
-        expected
+        let members = self.manifest().members().iter().map(|(id, _)| *id);
+        let portable = members.filter(|id| self.is_portable(id) && self.may_still_exist(id));
+        portable.map(|id| (id, self.destinations(id))).filter(|(_, sites)| !sites.is_empty()).collect()
     }
 
     fn is_portable(&self, node: &NodeId) -> bool {
+        let is_laptop = self.manifest().node(node).is_some_and(|info| info.is_laptop);
+        let stays = self.manifest().arrived_at(node) != Hlc::default();
+        is_laptop && !stays || self.is_said_to_travel(node)
+    }
+
+    fn is_said_to_travel(&self, node: &NodeId) -> bool {
+        self.manifest().explanation(node) == Some(Explanation::Travels)
+    }
+
+    /// The sites of the owner's studios, lost ones included: she still goes there when a desktop is replaced.
+    fn destinations(&self, node: NodeId) -> BTreeSet<Site> {
         let manifest = self.manifest();
-        let is_laptop = manifest.node(node).is_some_and(|info| info.is_laptop);
-        let stays = manifest.arrived_at(node) != Hlc::default();
-        is_laptop && !stays || manifest.explanation(node) == Some(Explanation::Travels)
+        let own = manifest.stands_at(&node);
+        let is_other = |site: &Site| own.as_ref() != Some(site);
+        let studios = manifest.members().iter().filter(|(id, _)| self.is_studio(id));
+        let sites =
+            BTreeSet::from_iter(studios.filter_map(|(id, _)| manifest.stands_at(id)).filter(is_other));
+        let has_been_seen = || self.meetings().iter().any(|meeting| meeting.visitor == node);
+        if !sites.is_empty() || !self.is_said_to_travel(&node) || has_been_seen() {
+            return sites;
+        }
+        // It travels and nothing shows where to, so it may go to any site but a data centre.
+        let drives = manifest.each_volume().filter(|(_, info)| info.media != Media::Cloud);
+        drives.filter_map(|(host, _)| manifest.stands_at(&host)).filter(is_other).collect()
     }
 
     /// For each computer that has been seen or is expected elsewhere, the other sites that it counts as lost with.
@@ -157,7 +169,7 @@ impl State {
     /// one in a container's network never discovers anybody.
     fn travelled(&self, node: NodeId, other: NodeId, pairs: &Pairs) -> Travelled {
         let manifest = self.manifest();
-        if manifest.explanation(&node) == Some(Explanation::Travels) {
+        if self.is_said_to_travel(&node) {
             return Travelled::Confirmed;
         }
         let site = manifest.stands_at(&node);
