@@ -67,6 +67,23 @@ fn damaged_files_hold_their_card_until_they_are_read_whole_or_accepted() {
 }
 
 #[test]
+fn accepting_a_damaged_card_does_not_accept_an_earlier_card_at_the_same_path() {
+    let cluster = Cluster::easily_safe();
+    let card = cluster.place("card");
+    let is_safe_to_format = |number: u8| {
+        let _ = fs::remove_dir_all(&card);
+        let whole = photo(number);
+        give(&card, &format!("{number}.JPG"), &whole[..whole.len() / 2]);
+        let taken =
+            cluster.ask("studio", &words!["ingest", card, "--shoot", "Smith", "--wait", "safe"]).done();
+        taken["safe_to_format"] == true
+    };
+    assert_eq!([1, 2].map(is_safe_to_format), [false, false]);
+    assert_eq!(cluster.ask("studio", &words!["watch", "leave-out", card]).done()["accepted"], 1);
+    assert_eq!([2, 1].map(is_safe_to_format), [true, false]);
+}
+
+#[test]
 fn page_and_alert_wait_until_a_damaged_file_is_accepted() {
     let cluster = Cluster::easily_safe();
     let hook = WebServer::start();

@@ -83,7 +83,16 @@ impl BacklogDoc {
 /// A gap of one file that needs the owner.
 pub fn file_gap(reason: impl Into<Notice>, shoot: Option<&str>) -> Gap {
     let (reason, shoot) = (reason.into(), shoot.map(normal_name));
-    Gap { files: 1, reason, shoot, is_under_way: false, is_left_out: false, mark: None, samples: Vec::new() }
+    Gap {
+        files: 1,
+        reason,
+        shoot,
+        is_under_way: false,
+        is_left_out: false,
+        mark: None,
+        samples: Vec::new(),
+        card_import: None,
+    }
 }
 
 /// Shortens a hash to the size of a [gap's mark](Gap::mark).
@@ -255,24 +264,37 @@ impl Backlog {
 
     /// Stops counting the gaps whose paths are `chosen`, durably. Gives the number of their files.
     pub async fn leave_out(self: &Arc<Self>, chosen: impl Fn(&Path) -> bool) -> Result<u64, StoreError> {
-        self.dismiss(|inlet, path| !is_suspect(inlet) && chosen(path)).await
+        self.dismiss(|inlet, path, _| !is_suspect(inlet) && chosen(path)).await
     }
 
     /// Accepts the suspect files whose paths are `chosen` as they were read, durably. Returns their number.
+    /// Cards of one camera are all mounted at the same path, so only the card that was imported last is meant.
     pub async fn accept_suspects(
         self: &Arc<Self>,
         chosen: impl Fn(&Path) -> bool,
     ) -> Result<u64, StoreError> {
-        self.dismiss(|inlet, path| is_suspect(inlet) && chosen(path)).await
+        let last = self.last_card_import(|path, gap| !gap.is_left_out && chosen(path));
+        let is_meant = |gap: &Gap| gap.card_import.is_none() || gap.card_import == last;
+        self.dismiss(|inlet, path, gap| is_suspect(inlet) && chosen(path) && is_meant(gap)).await
     }
 
-    async fn dismiss(self: &Arc<Self>, chosen: impl Fn(&Inlet, &Path) -> bool) -> Result<u64, StoreError> {
+    /// The highest [`Gap::card_import`] among the `chosen` gaps.
+    pub fn last_card_import(&self, chosen: impl Fn(&Path, &Gap) -> bool) -> Option<u64> {
+        let state = self.state.lock();
+        let gaps = state.inlets.values().flatten().filter(|(path, gap)| chosen(Path::new(path), gap));
+        gaps.filter_map(|(_, gap)| gap.card_import).max()
+    }
+
+    async fn dismiss(
+        self: &Arc<Self>,
+        chosen: impl Fn(&Inlet, &Path, &Gap) -> bool,
+    ) -> Result<u64, StoreError> {
         let mut files = 0;
         {
             let mut state = self.state.lock();
             for (inlet, mut gaps) in state.inlets.clone() {
                 let counted = gaps.iter_mut().filter(|(_, gap)| !gap.is_left_out);
-                for (_, gap) in counted.filter(|(path, _)| chosen(&inlet, Path::new(path))) {
+                for (_, gap) in counted.filter(|(path, gap)| chosen(&inlet, Path::new(path), gap)) {
                     gap.is_left_out = true;
                     files += gap.files;
                 }

@@ -290,7 +290,13 @@ impl Worker {
                 let is_zeroed = damage == Some(Damage::Zeroed);
                 // A watcher reports damage to a stored file itself, and a file that it finds cut short may still be growing.
                 if is_card || self.options.is_archive || (is_first_version && is_zeroed) {
-                    tally.suspects.push(Suspect { root: source.root, path, id, suspicion });
+                    tally.suspects.push(Suspect {
+                        root: source.root,
+                        path,
+                        id,
+                        suspicion,
+                        is_on_card: is_card,
+                    });
                 }
             }
             None => {

@@ -87,6 +87,7 @@ pub struct Suspect {
     pub path: String,
     pub id: ReadingId,
     pub suspicion: Suspicion,
+    pub is_on_card: bool,
 }
 
 /// Records the suspects of an ingest, and forgets earlier suspicions of the files that it read whole.
@@ -94,9 +95,11 @@ pub(super) async fn report(library: &Library, taken: &Tally, shoot: &str) {
     let known: BTreeSet<Inlet> = library.backlog.inlets().into_iter().collect();
     let cleared = taken.whole.iter().map(|file| Inlet::Suspect(*file)).filter(|inlet| known.contains(inlet));
     let mut news: BTreeMap<Inlet, Gaps> = cleared.map(|inlet| (inlet, Gaps::new())).collect();
-    for Suspect { path, id, suspicion, .. } in &taken.suspects {
+    let import = library.backlog.last_card_import(|_, _| true).map_or(0, |last| last + 1);
+    for Suspect { path, id, suspicion, is_on_card, .. } in &taken.suspects {
         let gap = Gap {
             mark: Some(id.content),
+            card_import: is_on_card.then_some(import),
             is_left_out: is_accepted(*id, &library.backlog),
             ..file_gap(suspicion.reason(), Some(shoot))
         };

@@ -60,6 +60,9 @@ pub struct Gap {
     /// For a folder that was moved away, some files by which it is recognised.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub samples: Vec<Sample>,
+    /// For a suspect file of a card, the number of the import that last read it. Later imports have higher numbers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub card_import: Option<u64>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
