@@ -43,7 +43,7 @@ pub struct NodeInfo {
     /// Other nodes' volumes that it has found among its own mounts, and when: milliseconds since 1970.
     pub sightings: BTreeMap<VolumeId, u64>,
     pub shared_folders: SharedFolders,
-    /// It is a computer with a battery.
+    /// Whether the computer has a battery. Never set for guests and buckets.
     pub is_laptop: bool,
 }
 
