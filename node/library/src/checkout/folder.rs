@@ -190,13 +190,19 @@ impl Folder {
     /// Safelight only reads, may be a stranger.
     pub fn mount(&self, is_named: bool) -> Result<Mounted, Failure> {
         let _alone = self.lock();
-        let FolderState { place: last, pending_files, is_outdated, .. } = self.state()?;
-        let pending_files = pending_files.max(is_outdated.into());
+        let state = self.state()?;
         // A folder that a Mac keeps closed would pass for one that is not there.
         if let Some(refusal) = self.path.read_dir().err().filter(is_closed_for_privacy) {
             return Err(Failure::new(why_unreadable(&refusal)));
         }
-        let was_here = self.shared.is_here.swap(false, Ordering::Relaxed);
+        // Other tasks read the flag without the lock, so it keeps its value until the result is known.
+        self.locate(state, is_named).inspect_err(|_| self.shared.is_here.store(false, Ordering::Relaxed))
+    }
+
+    fn locate(&self, state: FolderState, is_named: bool) -> Result<Mounted, Failure> {
+        let FolderState { place: last, pending_files, is_outdated, .. } = state;
+        let pending_files = pending_files.max(is_outdated.into());
+        let was_here = self.is_here();
         let find = || match &last {
             Some(last) if was_here && last.top.as_path() == real(&self.path) && place::is_at(last) => {
                 Ok(Some((last.top.as_path().to_owned(), Identity::Same)))
