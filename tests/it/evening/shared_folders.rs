@@ -1,12 +1,13 @@
 //! A folder that two studios protect, on a share or on a drive that goes between them.
 
 use std::path::{Path, PathBuf};
+use std::sync::mpsc::Sender;
 
 use serde_json::Value;
 
 use super::protect;
 use crate::support::drive::{Share, system};
-use crate::support::folders::{keep_writing, not_backed_up, until_recorded};
+use crate::support::folders::{keep_saving, keep_writing, not_backed_up, until_recorded};
 use crate::support::photos::{one, write};
 use crate::support::{Cluster, fs, tree, warns};
 use crate::trees::Plugged;
@@ -49,9 +50,9 @@ impl Office {
     }
 
     /// Turns the studio off, and takes the share from the laptop while a file in `job` is still being written.
-    fn leave_during_a_save(&mut self, job: &str) {
+    fn leave_during_a_save(&mut self, job: &str, save: fn(&Path) -> Sender<()>) {
         self.cluster.stop("studio");
-        let recording = keep_writing(&self.served.join(job));
+        let recording = save(&self.served.join(job));
         self.cluster.until("laptop", "it has seen the file", |_| {
             folder_on_laptop(&self.cluster)["tally"]["waiting"] == 1
         });
@@ -172,7 +173,7 @@ fn a_studio_that_leaves_out_more_of_a_share_is_not_relied_on() {
 #[test]
 fn the_last_saves_on_a_share_count_until_another_studio_has_stored_them() {
     let Some(mut office) = Office::protected_by_both() else { return };
-    office.leave_during_a_save("Adams");
+    office.leave_during_a_save("Adams", keep_writing);
     office.cluster.start("studio");
     office.cluster.introduce("studio", "laptop");
     let status =
@@ -183,8 +184,17 @@ fn the_last_saves_on_a_share_count_until_another_studio_has_stored_them() {
 
 #[test]
 fn a_job_that_was_moved_away_before_the_other_studio_scanned_stays_not_backed_up() {
+    assert_moved_job_needs_the_owner(keep_writing);
+}
+
+#[test]
+fn a_moved_job_also_stays_not_backed_up_if_its_file_was_still_empty_at_the_last_scan() {
+    assert_moved_job_needs_the_owner(|job| keep_saving(job, String::new));
+}
+
+fn assert_moved_job_needs_the_owner(save: fn(&Path) -> Sender<()>) {
     let Some(mut office) = Office::protected_by_both() else { return };
-    office.leave_during_a_save("Clark");
+    office.leave_during_a_save("Clark", save);
     fs::rename(office.served.join("Clark"), office.served.with_file_name("Done")).expect("moved");
     office.cluster.start("studio");
     office.cluster.introduce("studio", "laptop");

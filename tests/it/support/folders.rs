@@ -98,11 +98,16 @@ pub fn text(cluster: &Cluster, args: &[std::ffi::OsString]) -> String {
 
 /// Changes one file until the result is dropped.
 pub fn keep_writing(folder: &Path) -> mpsc::Sender<()> {
+    keep_saving(folder, || format!("{:?}", SystemTime::now()))
+}
+
+/// The same with these contents.
+pub fn keep_saving(folder: &Path, contents: fn() -> String) -> mpsc::Sender<()> {
     let folder = folder.to_owned();
     let (recording, ended) = mpsc::channel();
     std::thread::spawn(move || {
         while ended.recv_timeout(Duration::from_millis(100)) == Err(mpsc::RecvTimeoutError::Timeout) {
-            write(&folder, "stream.MOV", format!("{:?}", SystemTime::now()).as_bytes());
+            write(&folder, "stream.MOV", contents().as_bytes());
         }
     });
     recording

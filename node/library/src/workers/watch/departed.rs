@@ -65,9 +65,7 @@ impl Watcher {
 
     /// The pending photos, sidecars and catalogs that the library has no copy of, with their whole paths.
     fn unstored_work(&self, drive: &Drive, is_wanted: impl Fn(&[u8]) -> bool) -> Vec<Sample> {
-        let pending = self.settling.0.iter().filter_map(|(path, pending)| Some((path, pending.stat?)));
-        let mut work =
-            Vec::from_iter(pending.filter(|(path, stat)| is_wanted(path) && stat.bytes > 0 && is_work(path)));
+        let mut work = Vec::from_iter(self.pending_work().filter(|(path, _)| is_wanted(path)));
         if work.is_empty() {
             return Vec::new();
         }
@@ -80,12 +78,15 @@ impl Watcher {
                 || self.settling.reading(path).is_some_and(|read| read.is_stored || read.is_known);
             !(is_left_out || has_copy || held.contains(*path))
         });
-        let sample = |(path, stat): (&Path, Stat)| Sample {
-            path: path.clone(),
-            bytes: stat.bytes,
-            modified_ns: stat.modified_ns,
-        };
         work.into_iter().map(sample).collect()
+    }
+
+    /// The pending photos, sidecars and catalogs. An empty one counts until it has settled, because every save begins that way.
+    fn pending_work(&self) -> impl Iterator<Item = (&Path, Stat)> {
+        let pending = self.settling.0.iter().filter(|(path, _)| is_work(path));
+        pending.filter_map(|(path, pending)| {
+            Some((path, pending.stat.filter(|stat| stat.bytes > 0 || !pending.is_settled)?))
+        })
     }
 
     /// Persists the pending files, or one of each subfolder if they are many, so that a departure is also noticed if it happens while
@@ -171,15 +172,7 @@ impl Watcher {
     /// Whether another studio has recorded each file that was pending here, or a later save of it. Its scan alone does not prove
     /// that, because some may have been moved away first. After a restart only the persisted samples are known.
     pub async fn is_stored_elsewhere(&self) -> Result<bool, Failure> {
-        let pending = self.settling.0.iter().filter(|(path, _)| is_work(path));
-        let seen =
-            pending.filter_map(|(path, pending)| Some((path, pending.stat.filter(|stat| stat.bytes > 0)?)));
-        let sample = |(path, stat): (&Path, Stat)| Sample {
-            path: path.clone(),
-            bytes: stat.bytes,
-            modified_ns: stat.modified_ns,
-        };
-        let mut files = Vec::from_iter(seen.map(sample));
+        let mut files = Vec::from_iter(self.pending_work().map(sample));
         let check = move |folder: &Folder| {
             files.extend(folder.state()?.pending_samples);
             let histories = of_other_studios(folder)?;
@@ -193,6 +186,10 @@ impl Watcher {
         };
         self.folder.with(check).await
     }
+}
+
+fn sample((path, stat): (&Path, Stat)) -> Sample {
+    Sample { path: path.clone(), bytes: stat.bytes, modified_ns: stat.modified_ns }
 }
 
 /// Drops the files that another studio has recorded at their paths, as after a drive has been there and back. Blocks.
