@@ -307,8 +307,8 @@ fn kept_for_absent(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
     volumes.filter(|volume| node.answers(volume) && node.is_kept_for_absent(volume)).map(|volume| {
         notice!(
             "kept-for-absent",
-            "{} is still needed: it stands in for a drive that does not answer. Do not erase it. Turn on \
-             your other computers, and plug in their drives",
+            "{} is still needed: it stands in for a drive that does not answer or has failed a check. Do not \
+             erase it. Turn on your other computers, and plug in their drives",
             public(&drive_name(node, local, &volume))
         )
     })

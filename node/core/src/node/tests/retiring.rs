@@ -22,6 +22,20 @@ pub(super) fn replaced(what: Leaver) -> World {
 }
 
 #[test]
+fn a_drive_is_not_retired_while_its_successor_fails_an_audit_of_another_roll() {
+    let mut world = replaced(Leaver::Node(id(2)));
+    let later = ingested(&mut world, 1, 85, 1);
+    world.pass(20_000);
+    assert!(!world.node(1).is_missed(&volume(3)));
+    let holding = world.node(1).manifest().claim(&later, &volume(5)).expect("the successor has a shard");
+    let failed = record::Audit { roll: later, volume: volume(5), holding, passed: false };
+    world.observer.liars.insert(id(4));
+    world.tell(1, Event::Say(vec![Body::Audit(failed)]));
+    world.pass(1_000);
+    assert!(world.node(1).is_missed(&volume(3)));
+}
+
+#[test]
 fn a_drive_is_not_retired_while_one_that_the_rule_needs_does_not_answer() {
     let is_kept =
         |world: &World| (world.node(1).is_missed(&volume(3)), world.node(1).is_kept_for_absent(&volume(3)));

@@ -61,8 +61,10 @@ impl State {
 
     /// Whether `volume` is needed in place of drives that do not answer. Those still count, but may be dead, and people wipe
     /// what is retired. As for a card, a drive that was taken elsewhere on purpose will do, though not as the last readable copy.
+    /// A drive that is failing an audit is treated as silent, because the rolls that were not asked for may be damaged, too.
     fn stands_in(&self, volume: &VolumeId, matters: &impl Fn(&Roll) -> bool) -> bool {
-        let is_at_hand = |id: &VolumeId| self.volume_counts(id) && (self.is_leaving(id) || self.answers(id));
+        let is_sound = |id: &VolumeId| self.answers(id) && !self.trouble().failing().contains_key(id);
+        let is_at_hand = |id: &VolumeId| self.volume_counts(id) && (self.is_leaving(id) || is_sound(id));
         let at_hand = self.topology_of(|_, info| is_at_hand(&info.volume));
         if !self.volume_counts(volume) || at_hand.volumes().len() == self.topology().volumes().len() {
             return false;
