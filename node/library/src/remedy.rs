@@ -8,10 +8,10 @@ use safelight_common::notice::public;
 use safelight_common::units::about;
 use safelight_common::{Notice, Step, notice};
 use safelight_core::node::{Node, VisibleDrives};
-use safelight_core::place::{Addition, Journey, Remedy, RollView, list};
+use safelight_core::place::{Addition, Journey, Remedy, RollView, UnexplainedLaptop, list};
 use safelight_engine::Engine;
 use safelight_proto::record::VolumeFault;
-use safelight_proto::vocabulary::Rule;
+use safelight_proto::vocabulary::{Rule, Site};
 
 /// The cheapest way to make `rolls` meet `rule`, with this computer's drives by the names that their owner knows.
 pub fn cheapest(
@@ -135,7 +135,26 @@ pub fn advise(remedy: &Remedy) -> Notice {
         Remedy::Carry(journeys) => {
             journeys.iter().map(journey).reduce(|all, next| notice!("{}; {}", all, next)).unwrap_or_default()
         }
+        Remedy::Explain(laptops) => {
+            let answers = laptops.iter().map(|laptop| laptop_answers(laptop, &laptop.name));
+            let answers = answers.reduce(|all, next| notice!("{}; {}", all, next)).unwrap_or_default();
+            notice!("{}. Otherwise add a drive at another place", answers)
+        }
     }
+}
+
+/// The answers that make a laptop count as off-site. `argument` names the laptop in a command.
+pub fn laptop_answers(laptop: &UnexplainedLaptop, argument: &str) -> Notice {
+    let sites = Vec::from_iter(laptop.sites.iter().map(Site::name)).join(" or ");
+    let stays = Step::Moved { node: argument.to_owned() };
+    let never =
+        notice!("if you never take {} to {}, say so: {}", public(&laptop.name), public(&sites), stays);
+    if laptop.studios.is_empty() {
+        return never;
+    }
+    let studios = list(laptop.studios.iter().map(Site::name));
+    let travels = Step::Travels { node: argument.to_owned() };
+    notice!("{}; if you only take it to {}: {}", never, public(&studios), travels)
 }
 
 /// Says why a drive cannot be used in full, and how to fix that.

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use safelight_common::notice::{public, terminal};
 use safelight_common::{Notice, Step, Verdict, notice};
 use safelight_core::node::{Meeting, Node, Replacement};
+use safelight_core::place::{UnexplainedLaptop, list};
 use safelight_engine::resolve::nodes_named;
+use safelight_library::remedy::laptop_answers;
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::vocabulary::{Role, Site};
 
@@ -27,6 +29,15 @@ pub struct PlaceQuestion {
     pub newer: Computer,
 }
 
+/// Is a laptop ever taken to the other places?
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LaptopQuestion {
+    pub text: String,
+    pub laptop: Computer,
+    /// The places of the other studios, if the laptop may go to those but not to the rest.
+    pub studios: Option<String>,
+}
+
 /// Does a new drive replace a silent one?
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReplacementQuestion {
@@ -40,6 +51,7 @@ pub struct ReplacementQuestion {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Questions {
     pub places: Vec<PlaceQuestion>,
+    pub laptops: Vec<LaptopQuestion>,
     pub replacements: Vec<ReplacementQuestion>,
 }
 
@@ -51,6 +63,10 @@ impl Questions {
             if questions.places.iter().all(|asked| asked.visitor.id != meeting.visitor) {
                 questions.places.push(place_question(node, meeting));
             }
+        }
+        if node.can_read() && verdict >= Verdict::AtRisk {
+            let laptops = node.unexplained_laptops().into_iter();
+            questions.laptops = laptops.map(|(id, laptop)| laptop_question(node, id, &laptop)).collect();
         }
         let open = if verdict < Verdict::CatchingUp { Vec::new() } else { node.open_replacements() };
         for question in open.iter().filter_map(|(silent, new)| replacement_question(node, *silent, new)) {
@@ -78,6 +94,17 @@ fn place_question(node: &Node, meeting: &Meeting) -> PlaceQuestion {
     );
     let newer = computer(node, node.newer_member(meeting.visitor, meeting.host));
     PlaceQuestion { text, visitor, or_visitor: meeting.is_mutual.then_some(host), newer }
+}
+
+fn laptop_question(node: &Node, id: NodeId, laptop: &UnexplainedLaptop) -> LaptopQuestion {
+    let sites = Vec::from_iter(laptop.sites.iter().map(Site::name)).join(" or ");
+    let text = format!(
+        "Do you ever take {} to {sites}? One fire there could destroy both copies, so Safelight assumes that you do until \
+         you answer.",
+        laptop.name
+    );
+    let studios = (!laptop.studios.is_empty()).then(|| list(laptop.studios.iter().map(Site::name)));
+    LaptopQuestion { text, laptop: computer(node, id), studios }
 }
 
 fn replacement_question(
@@ -130,7 +157,16 @@ fn expected_laptops(node: &Node) -> Vec<Notice> {
     let meetings = node.meetings();
     let mut expected = node.expected_visits();
     expected.retain(|laptop, _| meetings.iter().all(|meeting| meeting.visitor != *laptop));
+    let unexplained = node.unexplained_laptops();
     let explain = |(laptop, sites): (NodeId, BTreeSet<Site>)| {
+        if let Some(unexplained) = unexplained.get(&laptop) {
+            return notice!(
+                "also-at-place",
+                "{} is a laptop, so it counts as being at your other places, too. To change that, {}",
+                public(&unexplained.name),
+                laptop_answers(unexplained, &argument(node, &laptop))
+            );
+        }
         let sites = Vec::from_iter(sites.iter().map(Site::to_string)).join(" or ");
         let stays = Step::Moved { node: argument(node, &laptop) };
         notice!(

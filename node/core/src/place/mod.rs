@@ -48,7 +48,7 @@ pub use risk::{COMMON_CAUSE_PER_YEAR, Care, Exposure, Risk, Risks, UPLINK_MBIT, 
 mod judge;
 mod remedy;
 pub use judge::{Judgement, Verdict, can_meet, judge, judge_at_rest, list, what_helps};
-pub use remedy::{Addition, Journey, Remedy, remedy, room_for};
+pub use remedy::{Addition, Journey, Remedy, UnexplainedLaptop, remedy, room_for};
 
 /// Most shards that any coding needs to rebuild a roll.
 pub const MAX_K: u8 = 8;

@@ -52,6 +52,17 @@ pub enum Remedy {
     Fix { drive: String, fault: VolumeFault },
     /// Take computers and drives to their sites.
     Carry(BTreeSet<Journey>),
+    /// Say where these laptops go. The rule can be met if they stay at their own sites.
+    Explain(Vec<UnexplainedLaptop>),
+}
+
+/// A laptop that counts at other sites until the owner says whether it goes there.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UnexplainedLaptop {
+    pub name: String,
+    pub sites: BTreeSet<Site>,
+    /// The sites that remain if she says that it travels. Empty if that answer changes nothing.
+    pub studios: BTreeSet<Site>,
 }
 
 /// One volume to be added.

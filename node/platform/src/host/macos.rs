@@ -31,8 +31,8 @@ pub fn may_stay_awake() -> bool {
 }
 
 pub fn is_laptop() -> bool {
-    output_of(Command::new("/usr/bin/pmset").args(["-g", "ps"]))
-        .is_ok_and(|said| said.contains("InternalBattery"))
+    let supplies = output_of(Command::new("/usr/bin/pmset").args(["-g", "ps"]));
+    supplies.ok().is_none_or(|said| said.contains("InternalBattery"))
 }
 
 pub fn request(_reason: &str) -> io::Result<Request> {

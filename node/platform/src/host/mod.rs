@@ -54,7 +54,7 @@ pub fn may_stay_awake() -> bool {
     sys::may_stay_awake()
 }
 
-/// Whether this machine has a battery of its own.
+/// Whether this machine has a battery of its own. On macOS and Windows a failed check counts as one, so that the owner is asked.
 pub fn is_laptop() -> bool {
     sys::is_laptop()
 }

@@ -37,11 +37,10 @@ pub fn may_stay_awake() -> bool {
 }
 
 pub fn is_laptop() -> bool {
-    // The flag for an unknown status, 255, includes this bit.
     const NO_SYSTEM_BATTERY: u8 = 128;
     let mut status = SYSTEM_POWER_STATUS::default();
     // SAFETY: `status` has the type that is written.
-    unsafe { GetSystemPowerStatus(&mut status) != 0 && status.BatteryFlag & NO_SYSTEM_BATTERY == 0 }
+    unsafe { GetSystemPowerStatus(&mut status) == 0 || status.BatteryFlag != NO_SYSTEM_BATTERY }
 }
 
 pub fn request(reason: &str) -> io::Result<Request> {

@@ -83,13 +83,25 @@ fn a_laptop_counts_at_the_studio_before_its_first_visit_unless_the_owner_says_th
     let info = NodeInfo { name: "laptop".into(), is_laptop: true, ..NodeInfo::default() };
     world.tell(LAPTOP, Event::Say(vec![info.into()]));
     world.pass(2_000);
-    assert_eq!(visited(&world, LAPTOP), ["studio"]);
+    assert_eq!(visited(&world, LAPTOP), ["friend", "studio"]);
     assert!(visited(&world, DESKTOP).is_empty());
 
     explain(&mut world, DESKTOP, LAPTOP, None);
     assert!(visited(&world, LAPTOP).is_empty());
     explain(&mut world, DESKTOP, LAPTOP, Some(Explanation::Travels));
     assert_eq!(visited(&world, LAPTOP), ["studio"]);
+}
+
+#[test]
+fn a_laptop_that_is_the_only_studio_counts_at_a_place_with_only_a_nas_until_the_owner_answers() {
+    let mut world = three_sites();
+    let info = NodeInfo { name: "laptop".into(), is_laptop: true, ..NodeInfo::default() };
+    world.tell(DESKTOP, Event::Say(vec![info.into()]));
+    world.pass(2_000);
+    assert_eq!(visited(&world, DESKTOP), ["friend"]);
+    assert_eq!(world.node(DESKTOP).unexplained_laptops()[&id(DESKTOP)].sites, [site("friend")].into());
+    explain(&mut world, DESKTOP, DESKTOP, None);
+    assert!(visited(&world, DESKTOP).is_empty());
 }
 
 #[test]

@@ -10,6 +10,7 @@ use safelight_proto::record::{Explanation, Hlc, Visit};
 use safelight_proto::vocabulary::{Media, Site};
 
 use crate::node::state::State;
+use crate::place::UnexplainedLaptop;
 
 /// Two computers of different sites that have shared a local network.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -57,6 +58,19 @@ impl State {
         portable.map(|id| (id, self.destinations(id))).filter(|(_, sites)| !sites.is_empty()).collect()
     }
 
+    /// The laptops whose visits are expected only because the owner has not said where they go.
+    pub fn unexplained_laptops(&self) -> BTreeMap<NodeId, UnexplainedLaptop> {
+        let meetings = self.meetings();
+        let mut expected = self.expected_visits();
+        expected.retain(|id, _| !self.is_said_to_travel(id) && meetings.iter().all(|met| met.visitor != *id));
+        let describe = |(id, sites): (NodeId, BTreeSet<Site>)| {
+            let studios = self.other_studio_sites(id);
+            let studios = if studios == sites { BTreeSet::new() } else { studios };
+            (id, UnexplainedLaptop { name: self.name_of(&id), sites, studios })
+        };
+        expected.into_iter().map(describe).collect()
+    }
+
     fn is_portable(&self, node: &NodeId) -> bool {
         let is_laptop = self.manifest().node(node).is_some_and(|info| info.is_laptop);
         let stays = self.manifest().arrived_at(node) != Hlc::default();
@@ -67,21 +81,29 @@ impl State {
         self.manifest().explanation(node) == Some(Explanation::Travels)
     }
 
-    /// The sites of the owner's studios, lost ones included: she still goes there when a desktop is replaced.
+    /// A site with only a NAS may be the owner's as well as a friend's. So every site but a data centre is a destination, until
+    /// she has said that the computer travels and a studio or a meeting shows where to.
     fn destinations(&self, node: NodeId) -> BTreeSet<Site> {
         let manifest = self.manifest();
-        let own = manifest.stands_at(&node);
-        let is_other = |site: &Site| own.as_ref() != Some(site);
-        let studios = manifest.members().iter().filter(|(id, _)| self.is_studio(id));
-        let sites =
-            BTreeSet::from_iter(studios.filter_map(|(id, _)| manifest.stands_at(id)).filter(is_other));
+        let mut sites = self.other_studio_sites(node);
         let has_been_seen = || self.meetings().iter().any(|meeting| meeting.visitor == node);
-        if !sites.is_empty() || !self.is_said_to_travel(&node) || has_been_seen() {
+        if self.is_said_to_travel(&node) && (!sites.is_empty() || has_been_seen()) {
             return sites;
         }
-        // It travels and nothing shows where to, so it may go to any site but a data centre.
+        let own = manifest.stands_at(&node);
         let drives = manifest.each_volume().filter(|(_, info)| info.media != Media::Cloud);
-        drives.filter_map(|(host, _)| manifest.stands_at(&host)).filter(is_other).collect()
+        let hosts = drives.filter_map(|(host, _)| manifest.stands_at(&host));
+        sites.extend(hosts.filter(|site| own.as_ref() != Some(site)));
+        sites
+    }
+
+    /// Lost studios are included: the owner still goes there when a desktop is replaced.
+    fn other_studio_sites(&self, node: NodeId) -> BTreeSet<Site> {
+        let manifest = self.manifest();
+        let own = manifest.stands_at(&node);
+        let studios = manifest.members().iter().filter(|(id, _)| self.is_studio(id));
+        let sites = studios.filter_map(|(id, _)| manifest.stands_at(id));
+        sites.filter(|site| own.as_ref() != Some(site)).collect()
     }
 
     /// For each computer that has been seen or is expected elsewhere, the other sites that it counts as lost with.

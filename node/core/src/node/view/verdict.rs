@@ -11,7 +11,8 @@ use safelight_proto::vocabulary::Rule;
 use crate::node::state::State;
 use crate::place::VolumeView;
 use crate::place::{
-    Holding, Journey, Judgement, LossRates, Remedy, RollView, Topology, Verdict, evaluate, judge,
+    Holding, Journey, Judgement, LossRates, Remedy, RollView, Topology, UnexplainedLaptop, Verdict, evaluate,
+    judge,
 };
 
 /// Rolls that are asked whether they can be bettered: they mostly stand alike, and each question takes a plan.
@@ -146,11 +147,16 @@ impl State {
     fn judge(&self, topology: &Topology, rule: &Rule, name: Option<&str>, rolls: &[RollView]) -> Judgement {
         let judged = |topology: &Topology| judge(topology, rule, &LossRates::default(), name, rolls);
         let mut judgement = judged(topology);
-        if judgement.verdict == Verdict::AtRisk
-            && let Some((there, journeys)) = self.at_their_places(topology)
-            && matches!(judged(&there).verdict, Verdict::Safe | Verdict::CatchingUp)
-        {
-            judgement.remedy = Some(Remedy::Carry(journeys));
+        if judgement.verdict == Verdict::AtRisk {
+            let is_enough =
+                |drives: &Topology| matches!(judged(drives).verdict, Verdict::Safe | Verdict::CatchingUp);
+            let journeys = self.at_their_places(topology).filter(|(there, _)| is_enough(there));
+            let carry = journeys.map(|(_, journeys)| Remedy::Carry(journeys));
+            let explain = || {
+                let laptops = self.with_laptops_at_home(topology).filter(|(at_home, _)| is_enough(at_home));
+                laptops.map(|(_, laptops)| Remedy::Explain(laptops))
+            };
+            judgement.remedy = carry.or_else(explain).or(judgement.remedy);
         }
         if judgement.verdict == Verdict::CatchingUp && self.is_stuck(rolls) {
             judgement.verdict = Verdict::AtRisk;
@@ -236,6 +242,22 @@ impl State {
             Missing::Node(id) => self.name_of(id),
             Missing::Drive(id) => self.drive_name(id),
         }
+    }
+
+    /// The topology as it is once the owner has said that her laptops stay at their own sites. `None` if no laptop is in question.
+    fn with_laptops_at_home(&self, topology: &Topology) -> Option<(Topology, Vec<UnexplainedLaptop>)> {
+        let mut laptops = self.unexplained_laptops();
+        laptops.retain(|id, _| topology.volumes().iter().any(|view| view.node == *id));
+        if laptops.is_empty() {
+            return None;
+        }
+        let volumes = topology.volumes().iter().cloned().map(|mut view| {
+            if let Some(laptop) = laptops.get(&view.node) {
+                view.also_at.retain(|site| !laptop.sites.contains(site));
+            }
+            view
+        });
+        Some((Topology::new(volumes), laptops.into_values().collect()))
     }
 
     /// The topology as it is once every machine that is filled elsewhere, and every drive that belongs elsewhere while it is

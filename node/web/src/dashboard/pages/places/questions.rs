@@ -3,7 +3,9 @@
 use axum::Router;
 use maud::{Markup, html};
 use safelight_commands::moved::{Moved, NotMoved};
-use safelight_commands::overview::questions::{Computer, PlaceQuestion, Questions, ReplacementQuestion};
+use safelight_commands::overview::questions::{
+    Computer, LaptopQuestion, PlaceQuestion, Questions, ReplacementQuestion,
+};
 use safelight_commands::volume::VolumeKeep;
 
 use super::member::by_id;
@@ -33,6 +35,23 @@ pub fn cards(page: &Page, questions: &Questions) -> Markup {
     html! {
         @for question in &questions.replacements { (replacement(page, question)) }
         @for question in &questions.places { (place(page, question)) }
+        @for question in &questions.laptops { (laptop(page, question)) }
+    }
+}
+
+fn laptop(page: &Page, question: &LaptopQuestion) -> Markup {
+    let id = question.laptop.id.to_string();
+    html! {
+        section.card.stack.hint {
+            p { (question.text) }
+            div.row {
+                (page.button("No, never", MOVED, &[("computer", &id)]))
+                @if let Some(studios) = &question.studios {
+                    (page.button(&format!("Only to {studios}"), MOVED, &[("computer", &id), ("travels", "yes")]))
+                }
+                a.button href="/places/add" { "Yes, add another place" }
+            }
+        }
     }
 }
 
