@@ -84,6 +84,36 @@ fn accepting_a_damaged_card_does_not_accept_an_earlier_card_at_the_same_path() {
 }
 
 #[test]
+fn the_page_of_an_earlier_card_accepts_that_card_and_not_the_last_one() {
+    let cluster = Cluster::easily_safe();
+    let card = cluster.place("card");
+    let path = card.to_str().expect("UTF-8");
+    let owner = Http::of(&cluster, "studio");
+    let page_with = |job: &str, words: &str| {
+        eventually(|| {
+            let page = owner.get(job).text();
+            if page.contains(words) { Ok(page) } else { Err(page) }
+        })
+    };
+    let [first, second] = [1, 2].map(|number| {
+        let _ = fs::remove_dir_all(&card);
+        let whole = photo(number);
+        give(&card, &format!("{number}.JPG"), &whole[..whole.len() / 2]);
+        let job =
+            owner.post("/add/card", &[("folder", path), ("shoot", "Smith")]).header("location").to_owned();
+        page_with(&job, "Accept the damaged files");
+        job
+    });
+
+    let page = page_with(&first, "Accept the damaged files");
+    let (_, field) = page.split_once(r#"name="import" value=""#).expect("the button names the card");
+    let (import, _) = field.split_once('"').expect("an attribute");
+    owner.post("/settings/folders/leave-out", &[("path", path), ("import", import)]);
+    page_with(&first, "format the card: yes");
+    page_with(&second, "Accept the damaged files");
+}
+
+#[test]
 fn page_and_alert_wait_until_a_damaged_file_is_accepted() {
     let cluster = Cluster::easily_safe();
     let hook = WebServer::start();

@@ -222,6 +222,9 @@ pub struct WatchLeaveOut {
     /// Paths as `status` names them, or folders that they lie in; none for all.
     #[serde(default)]
     pub paths: Vec<String>,
+    /// Which card's damaged files to accept, if several were mounted at these paths. The default is the last one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub card_import: Option<u64>,
 }
 
 /// `watch leave-out`.
@@ -245,7 +248,7 @@ impl Action for WatchLeaveOut {
         let is_named = |path: &Path| self.paths.iter().any(|named| path.starts_with(named));
         let files = backlog.leave_out(|path| self.paths.is_empty() || is_named(path)).await?;
         // Accepting damage lets a card be formatted, so "all of them" does not include it.
-        let accepted = backlog.accept_suspects(is_named).await?;
+        let accepted = backlog.accept_suspects(self.card_import, is_named).await?;
         if files + accepted == 0 && !self.paths.is_empty() {
             return Err(WatchError::NothingToLeaveOut { paths: self.paths.join(", ") }.into());
         }

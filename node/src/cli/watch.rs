@@ -129,7 +129,7 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
                 .into_iter()
                 .flat_map(|path| [std::path::absolute(&path).ok(), canonical(&path).ok(), Some(path)]);
             let paths: BTreeSet<String> = forms.flatten().map(|path| path.display().to_string()).collect();
-            global.ask(WatchLeaveOut { paths: paths.into_iter().collect() }, left_out)
+            global.ask(WatchLeaveOut { paths: paths.into_iter().collect(), card_import: None }, left_out)
         }
         WatchVerb::List => global.ask(WatchList {}, page),
         WatchVerb::Remove { folder } => global.ask(WatchRemove { path: absolute(&folder)? }, page),

@@ -54,9 +54,10 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
     };
     // People format a card long after its job has ended, so it is judged whenever it is shown.
     let contents = begun.card.get().cloned().unwrap_or_default();
+    let import = page.app().library().backlog.card_import_of(&contents.suspects);
     let judged = judge(page.app().library(), contents).await?;
     Ok(html! {
-        (ended(page, &which, card, done, &judged, again))
+        (ended(page, &which, card, done, &judged, import, again))
         @if done.stored && working::is_lacking(page) {
             (page.button("Get plain files for editing", working::HERE, &[("shoot", &done.shoot)]))
         }
@@ -84,6 +85,7 @@ fn ended(
     card: &Card,
     done: &IngestDoc,
     judged: &CardVerdict,
+    import: Option<u64>,
     again: Markup,
 ) -> Markup {
     let is_safe = judged.may_format();
@@ -97,6 +99,7 @@ fn ended(
         done.files_damaged.iter().any(|file| Path::new(&file.path).starts_with(&source.path))
     };
     let to_accept = done.sources.iter().filter(|_| is_damaged && page.is_owner()).filter(is_on);
+    let import = import.map(|import| import.to_string()).unwrap_or_default();
     let light = |is_on| if is_on { Light::On } else { Light::Off };
     let about = html! {
         (which) " " (counted(done.files_new, "new file", "new files")) ", " (bytes(done.bytes)) "."
@@ -129,7 +132,9 @@ fn ended(
             div.row {
                 @if done.stored { a.button.main href={ "/shoots/" (in_url(&done.shoot)) } { "See the shoot" } }
                 @if !is_safe { (again) }
-                @for source in to_accept { (page.button("Accept the damaged files", LEAVE_OUT, &[("path", &source.path)])) }
+                @for source in to_accept {
+                    (page.button("Accept the damaged files", LEAVE_OUT, &[("path", &source.path), ("import", &import)]))
+                }
             }
         }
         (failed_files("Not taken in. If they cannot be read, try another card reader", &done.files_failed))

@@ -101,7 +101,8 @@ fn not_backed_up(page: &Page, backlog: &BacklogDoc) -> Markup {
 
 pub fn leave_out(fields: &Fields) -> Asked {
     let paths = fields.has("path").then(|| fields.exact("path").to_owned()).into_iter().collect();
-    Ok(Task::new("Leaving files out", "/", WatchLeaveOut { paths }))
+    let card_import = fields.exact("import").parse().ok();
+    Ok(Task::new("Leaving files out", "/", WatchLeaveOut { paths, card_import }))
 }
 
 pub fn why_and_remedy(page: &Page, reason: &Option<String>, remedy: &Option<Notice>) -> Markup {

@@ -3,6 +3,8 @@
 //! Each inlet reports its own gaps. They are kept in the store, so that a restart does not turn the verdict green.
 //! A vault writes down no name of a file or shoot, so there they last only as long as the process.
 
+mod suspects;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
@@ -207,16 +209,6 @@ impl Backlog {
         }
     }
 
-    /// The sorted paths of the stored files that looked damaged, and that the owner has not accepted.
-    pub fn suspects(&self) -> Vec<String> {
-        let state = self.state.lock();
-        let gaps = state.inlets.iter().filter(|(inlet, _)| is_suspect(inlet)).flat_map(|(_, gaps)| gaps);
-        let mut paths: Vec<_> =
-            gaps.filter(|(_, gap)| !gap.is_left_out).map(|(path, _)| path.clone()).collect();
-        paths.sort();
-        paths
-    }
-
     /// Replaces the gaps of these inlets. They count at once, also where a full disk keeps them from being written.
     pub async fn report(self: &Arc<Self>, news: Vec<(Inlet, Gaps)>) {
         self.change(|state| news.into_iter().for_each(|(inlet, gaps)| state.replace(inlet, gaps))).await;
@@ -265,24 +257,6 @@ impl Backlog {
     /// Stops counting the gaps whose paths are `chosen`, durably. Gives the number of their files.
     pub async fn leave_out(self: &Arc<Self>, chosen: impl Fn(&Path) -> bool) -> Result<u64, StoreError> {
         self.dismiss(|inlet, path, _| !is_suspect(inlet) && chosen(path)).await
-    }
-
-    /// Accepts the suspect files whose paths are `chosen` as they were read, durably. Returns their number.
-    /// Cards of one camera are all mounted at the same path, so only the card that was imported last is meant.
-    pub async fn accept_suspects(
-        self: &Arc<Self>,
-        chosen: impl Fn(&Path) -> bool,
-    ) -> Result<u64, StoreError> {
-        let last = self.last_card_import(|path, gap| !gap.is_left_out && chosen(path));
-        let is_meant = |gap: &Gap| gap.card_import.is_none() || gap.card_import == last;
-        self.dismiss(|inlet, path, gap| is_suspect(inlet) && chosen(path) && is_meant(gap)).await
-    }
-
-    /// The highest [`Gap::card_import`] among the `chosen` gaps.
-    pub fn last_card_import(&self, chosen: impl Fn(&Path, &Gap) -> bool) -> Option<u64> {
-        let state = self.state.lock();
-        let gaps = state.inlets.values().flatten().filter(|(path, gap)| chosen(Path::new(path), gap));
-        gaps.filter_map(|(_, gap)| gap.card_import).max()
     }
 
     async fn dismiss(
