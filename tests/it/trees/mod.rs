@@ -16,6 +16,7 @@ mod keeping;
 mod mishaps;
 mod new_work;
 mod outside;
+mod own_writes;
 mod renamed;
 #[cfg(target_os = "linux")]
 mod restored;

@@ -147,6 +147,7 @@ impl Action for Working {
         let (mut done, mut changes, mut freed) = (Refilled::default(), None, None);
         // Who asks for a part or for a preview knows that files are missing.
         let mut wants_all = true;
+        let writes = self.first.as_ref().is_some_and(WorkingStep::writes_files);
         if let Some(step) = self.first {
             library.watches.send_gathered().await;
             let _in_use = (app.engine.scrubs.busy(), app.engine.volumes.begin("a restore"));
@@ -181,6 +182,10 @@ impl Action for Working {
         let Totals { files, bytes, missing } = folder.with(count).await?;
         let WatchState { problem, tally, unplugged_since_ms, .. } = folder.watch_state();
         library.watches.note_missing(folder.target(), missing);
+        if writes {
+            // Until the next scan these writes look like the owner's, and unplugging the drive would raise an alarm.
+            folder.shared.catch_up().await;
+        }
         // What was found before going back is out of date.
         let (problem, tally) = if changes.is_none() { (problem, tally) } else { Default::default() };
         let is_whole = changes.as_ref().is_none_or(|changes| changes.unavailable.is_empty())
@@ -207,6 +212,16 @@ impl Action for Working {
                 freed,
             },
         ))
+    }
+}
+
+impl WorkingStep {
+    fn writes_files(&self) -> bool {
+        match self {
+            Self::ForgetMissing => false,
+            Self::Free { dry_run, .. } | Self::Restore(WorkingRestore { dry_run, .. }) => !dry_run,
+            Self::Shoot(_) | Self::RestoreMissing => true,
+        }
     }
 }
 
