@@ -54,6 +54,15 @@ fn copy_photo(from: &Path, to: &Path, number: u64) {
 }
 
 #[test]
+fn a_job_is_not_missed_when_a_sidecar_is_edited_right_after_its_move() {
+    let desk = Desk::new();
+    let moved = desk.drive.join("Smith");
+    fs::rename(&desk.smith, &moved).expect("moved");
+    write(&moved, "1.xmp", b"five stars, given on the photo drive");
+    desk.until_calm("Smith");
+}
+
+#[test]
 fn a_job_that_moves_to_the_photo_drive_stays_one_shoot_and_is_not_missed() {
     for job in ["2026/2026-06-13 Smith", "Clients/Smith"] {
         let desk = Desk::new();

@@ -7,15 +7,19 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use safelight_common::{Failure, Signal, timing};
+use safelight_core::files::split;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_folders::history::History;
 use safelight_folders::lineage::id;
 use safelight_folders::scan::Scan;
 use safelight_folders::snapshot::Snapshot;
-use safelight_folders::tree::{Path, Tree, ancestors, bare, files, is_frame, is_missing, last_name};
+use safelight_folders::tree::{
+    Path, Tree, ancestors, bare, files, is_frame, is_missing, join, last_name, parent,
+};
 use safelight_folders::wanted::accept;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Item, Presence};
+use safelight_store::db::folders::FolderId;
 use safelight_store::db::jobs::Keys;
 
 use crate::checkout::folder::Folder;
@@ -25,6 +29,10 @@ use crate::folders::other_jobs::job_of;
 
 /// The pause after a run is so many times as long as the run.
 const PAUSE_FACTOR: u32 = 30;
+
+/// A protected folder, and a path in it.
+type Location = (FolderId, Path);
+type Copies = BTreeMap<Hash, Vec<Location>>;
 
 /// Notes the files that `next` has recorded as missing because they left. Files are also missing after a recovery or on a
 /// replaced drive, and a copy elsewhere must not keep those from being restored.
@@ -81,14 +89,15 @@ fn accept_moves(folder: &Folder) -> Result<(), Failure> {
     let keys = folder.store().keys_with(&files(&absent).map(|(_, file)| file.hash).collect())?;
     let copies = copies_elsewhere(folder, &keys)?;
     let removed = removed_by_others(folder, &keys, &absent)?;
+    let followers = sidecars_that_followed(folder, &absent, &copies)?;
     let is_explained = |path: &Path, file: &FileItem| {
         // Many sidecars are equal, so they need their name, too.
-        let is_copy = |copy: &Path| is_frame(path) || last_name(copy) == last_name(path);
+        let is_copy = |(_, copy): &Location| is_frame(path) || last_name(copy) == last_name(path);
         let has_copy = copies.get(&file.hash).is_some_and(|copies| copies.iter().any(is_copy));
         seen.contains(path)
             && file.doubt.is_none()
             && file.other.is_none()
-            && (has_copy || removed.contains_key(path))
+            && (has_copy || followers.contains(path) || removed.contains_key(path))
     };
     // A job counts only as a whole. If it was deleted by accident, a restore must also bring the photos that are in a portfolio.
     let mut jobs = BTreeSet::from_iter(files(&absent).map(|(path, _)| job_of(path)));
@@ -106,6 +115,36 @@ fn accept_moves(folder: &Folder) -> Result<(), Failure> {
         files(&freed).map(|(path, file)| (path.clone(), Some(Item::File(bare(file, Presence::Freed))))),
     );
     folder.record(&edits)
+}
+
+/// The `absent` sidecars whose names are found beside a copy of their photo. They may have been edited before the other folder was
+/// scanned, so their contents do not have to match. Blocks.
+fn sidecars_that_followed(
+    folder: &Folder,
+    absent: &Tree,
+    copies: &Copies,
+) -> Result<BTreeSet<Path>, Failure> {
+    let mut destinations = BTreeMap::<_, BTreeSet<_>>::new();
+    for (path, file) in files(absent).filter(|(path, _)| is_frame(path)) {
+        let folders = copies.get(&file.hash).into_iter().flatten().map(|(top, copy)| (*top, parent(copy)));
+        destinations.entry(split(path).0).or_default().extend(folders);
+    }
+    let mut arrived = BTreeSet::new();
+    for (top, within) in BTreeSet::from_iter(destinations.values().flatten()) {
+        let (records, _) = folder.store().recorded_in(*top, within)?;
+        let present = files(&records).filter(|(_, file)| file.presence == Presence::There);
+        arrived.extend(present.map(|(path, _)| (*top, path.clone())));
+    }
+    let has_followed = |path: &&Path| {
+        let mut folders = destinations.get(&split(path).0).into_iter().flatten();
+        folders.any(|(top, within)| arrived.contains(&(*top, join(within, last_name(path)))))
+    };
+    Ok(files(absent)
+        .map(|(path, _)| path)
+        .filter(|path| !is_frame(path))
+        .filter(has_followed)
+        .cloned()
+        .collect())
 }
 
 /// The missing files and folders in the folders that lead to `paths`. Blocks.
@@ -175,23 +214,25 @@ fn removed_by_others(
 }
 
 /// The paths at which this computer's other protected folders have the contents in `keys`, or edits of them. Blocks.
-fn copies_elsewhere(folder: &Folder, keys: &Keys) -> Result<BTreeMap<Hash, Vec<Path>>, Failure> {
+fn copies_elsewhere(folder: &Folder, keys: &Keys) -> Result<Copies, Failure> {
     let me = folder.library.engine.me;
     let others =
         Folder::all(&folder.library).into_iter().filter(|other| other.id != folder.id && other.is_here());
-    let others = Vec::from_iter(others.map(|other| history_path(&other.path)));
-    let histories =
-        folder.store().histories(|history| history.studio == me && others.contains(&history.folder), 0)?;
+    let others = BTreeMap::from_iter(others.map(|other| (history_path(&other.path), other.id)));
+    let histories = folder
+        .store()
+        .histories(|history| history.studio == me && others.contains_key(&history.folder), 0)?;
     // A folder that was added again has a new history, and only the last is current.
-    let current = BTreeMap::from_iter(histories.iter().map(|history| (&history.folder, history.id)));
-    let mut copies = BTreeMap::<_, Vec<_>>::new();
-    for (path, past) in current.values().filter_map(|history| keys.get(history)).flatten() {
-        let states = Vec::from_iter(past.iter().map(|(_, item)| item.as_ref().and_then(Item::file)));
-        if states.last().copied().flatten().is_some_and(|file| file.presence == Presence::There) {
-            states
-                .into_iter()
-                .flatten()
-                .for_each(|file| copies.entry(file.hash).or_default().push(path.clone()));
+    let current = BTreeMap::from_iter(histories.iter().map(|history| (others[&history.folder], history.id)));
+    let mut copies = Copies::new();
+    for (top, history) in current {
+        for (path, past) in keys.get(&history).into_iter().flatten() {
+            let states = Vec::from_iter(past.iter().map(|(_, item)| item.as_ref().and_then(Item::file)));
+            if states.last().copied().flatten().is_some_and(|file| file.presence == Presence::There) {
+                for file in states.into_iter().flatten() {
+                    copies.entry(file.hash).or_default().push((top, path.clone()));
+                }
+            }
         }
     }
     Ok(copies)
