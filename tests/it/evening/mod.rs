@@ -2,6 +2,7 @@
 
 mod advice;
 mod catalogs;
+mod copied_folders;
 mod guests;
 mod ingest;
 #[cfg(target_os = "linux")]

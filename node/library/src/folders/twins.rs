@@ -10,7 +10,7 @@ use safelight_engine::Engine;
 use safelight_folders::history::{History, folders_at};
 use safelight_folders::later_saves::{Side, differences, later_saves, live};
 use safelight_folders::lineage::id;
-use safelight_folders::tree::{Edits, Path, Tree, ancestors, apply, join, last_name};
+use safelight_folders::tree::{Edits, Path, Tree, ancestors, apply, is_within, join, last_name};
 use safelight_folders::view::{confined, latest};
 use safelight_proto::id::NodeId;
 use safelight_proto::journal::{FileItem, Item, Subject};
@@ -66,7 +66,11 @@ impl Twins {
     /// Applies the later saves to `tree`, and returns them. Blocks.
     fn merge(&self, store: &Store, tree: &mut Tree, reporter: &Reporter) -> Result<Edits, StoreError> {
         let mut all = Edits::new();
-        for (other, moment, studio) in &self.others {
+        let (namesakes, rest): (Vec<_>, Vec<_>) =
+            self.others.iter().partition(|(other, ..)| last_name(&other.folder) == self.name);
+        // A studio has one history of a folder. If that is known by its name, a similar one of that studio is of a copy.
+        let mut matched_by_name = BTreeSet::new();
+        for (other, moment, studio) in namesakes.into_iter().chain(rest) {
             let (overlap, theirs) = match self.compare(store, tree, other, *moment)? {
                 Kinship::Same(overlap, theirs) => (overlap, theirs),
                 Kinship::Unsure => {
@@ -75,6 +79,15 @@ impl Twins {
                 }
                 Kinship::Different => continue,
             };
+            if overlap.has_one_name(&self.name, last_name(&other.folder)) {
+                matched_by_name.insert((other.studio, overlap.in_own.clone()));
+            } else if matched_by_name
+                .iter()
+                .any(|(by, top)| *by == other.studio && is_within(&overlap.in_own, top))
+            {
+                reporter.notice(copy_notice(studio, other));
+                continue;
+            }
             let different = differences(&theirs, tree).chain(differences(tree, &theirs));
             let keys = store.keys_with(&different.map(|(_, file)| file.hash).collect())?;
             let own_past = past(&keys, &self.own, |path| Some(path.to_vec()));
@@ -155,6 +168,17 @@ fn unsure_notice(studio: &str, other: &History) -> Notice {
     )
 }
 
+fn copy_notice(studio: &str, other: &History) -> Notice {
+    notice!(
+        "{} also backs up {}, which looks like a copy of this folder. Changes made there are not included. To get them, find it \
+         with `{}`, and restore that too{}.",
+        studio,
+        text(&other.folder),
+        Step::History,
+        terminal(", with --from", "")
+    )
+}
+
 /// The path of one folder in two trees. It is empty where that folder is the top.
 struct Overlap {
     in_own: Path,
@@ -162,6 +186,13 @@ struct Overlap {
 }
 
 impl Overlap {
+    /// Whether both trees call the folder by the same name, given the names of their tops.
+    fn has_one_name(&self, own_top: &[u8], their_top: &[u8]) -> bool {
+        let own = if self.in_own.is_empty() { own_top } else { last_name(&self.in_own) };
+        let theirs = if self.in_theirs.is_empty() { their_top } else { last_name(&self.in_theirs) };
+        own == theirs
+    }
+
     fn own_path(&self, theirs: &[u8]) -> Option<Path> {
         theirs.strip_prefix(&join(&self.in_theirs, b"")[..]).map(|below| join(&self.in_own, below))
     }
