@@ -79,7 +79,9 @@ fn a_nas_hosts_a_second_friend_who_is_told_of_its_notice_and_moves_first() {
     assert!(ben.ask("nas", &words!["guests", "remove", "Anna"]).failed(1).0.contains("may still need"));
     anna.join("sister", &["nas"]);
     ben.until("nas", "she has moved", |status| warns(status, "no longer need it"));
-    assert_eq!(ben.ask("nas", &words!["guests", "remove", "Anna"]).done()["guests"], serde_json::json!([]));
+    let removed = ben.ask("nas", &words!["guests", "remove", "Anna"]);
+    assert!(removed.err.contains("To get the room back"), "{removed:#?}");
+    assert_eq!(removed.done()["guests"], serde_json::json!([]));
     anna.restore_all("studio", "back", &["--without", "studio"]);
     ben.until_safe("studio", "Ben wedding");
 }
@@ -121,6 +123,29 @@ fn a_notice_that_is_taken_back_leaves_the_off_site_copy_in_use() {
     assert_eq!(guests(&ben, "studio")[0]["held_bytes"], 0);
     anna.restore_all("studio", "back", &["--without", "studio"]);
     assert_same(&went, &anna.place("back/Anna wedding"));
+}
+
+#[test]
+fn the_host_is_not_told_to_delete_a_guests_folder_that_has_moved_to_another_computer() {
+    let (anna, _, mut ben) = anna_at_bens();
+    ben.join("nas", &["nas"]);
+    ben.stop("studio");
+    fs::create_dir(ben.place("new")).expect("a folder");
+    fs::rename(ben.place("Anna"), ben.place("new/Anna")).expect("its drive has moved");
+    ben.start("studio");
+    let volume = format!("{},media=nas,capacity=50MB", ben.place("new/Anna").display());
+    let join =
+        words!["join", anna.invite("studio"), "--name", "new", "--site", "colleague", "--volume", volume];
+    ben.ask("nas", &join).done();
+    ben.ask("studio", &words!["guests", "notice", "Anna"]).done();
+    ben.until("studio", "the old vault is spare", |_| guests(&ben, "studio")[0]["may_go"] == true);
+
+    let removed = ben.ask("studio", &words!["guests", "remove", "Anna"]);
+    assert!(removed.err.contains("Do not delete") && !removed.err.contains("room back"), "{removed:#?}");
+    removed.done();
+    anna.until("studio", "the notice is over", |status| {
+        status["verdict"] == "safe" && !warns(status, "has given notice")
+    });
 }
 
 #[test]

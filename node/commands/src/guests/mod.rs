@@ -158,17 +158,35 @@ async fn remove(app: &App, guest: String, reporter: &Reporter) -> Result<(), Fai
     if !found.may_go {
         return Err(GuestError::GuestStillNeeds { guest: found.name }.into());
     }
+    let advice = match node_of(app, &found.name) {
+        Ok(engine) => advice_on_folder(&engine).await?,
+        Err(_) => None,
+    };
     app.hosting
         .remove(&found.name)
         .await
         .map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
-    if !found.folder.is_empty() {
-        reporter.notice(format!(
-            "To get the room back, delete the folder called safelight in {}.",
-            plain(&found.folder)
-        ));
+    if let Some(advice) = advice {
+        reporter.notice(advice);
     }
     Ok(())
+}
+
+/// Whether a guest's folder may be deleted. Its drive may have moved to a new computer that hosts the same guest.
+async fn advice_on_folder(guest: &Engine) -> Result<Option<String>, Failure> {
+    let Some((id, (folder, _))) = guest.volumes.all().pop_first() else { return Ok(None) };
+    let folder = plain(&folder.display().to_string());
+    let new_host = guest.core.ask(move |node| {
+        let host = node.manifest().host_of(&id).filter(|host| *host != node.id())?;
+        Some(node.name_of(&host))
+    });
+    Ok(Some(match new_host.await? {
+        Some(host) => format!("Do not delete {folder}: {} now keeps their backup in it.", plain(&host)),
+        None if guest.volumes.get(&id).is_none() => format!(
+            "{folder} is not on this computer now, so their backup may be in use elsewhere. Ask them before you delete it."
+        ),
+        None => format!("To get the room back, delete the folder called safelight in {folder}."),
+    }))
 }
 
 /// Why nothing has changed for a guest.

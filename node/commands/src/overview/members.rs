@@ -70,6 +70,12 @@ pub fn notices_given(node: &Node) -> Vec<Notice> {
     let is_bucket = |id| manifest.each_volume().any(|(host, info)| host == id && info.bucket.is_some());
     let vaults =
         manifest.members().iter().filter(|(_, member)| member.role == Role::Vault && node.can_read());
+    let has_successor = |id: &NodeId| {
+        let is_at_its_site = |other: &NodeId| manifest.stands_at(other) == manifest.stands_at(id);
+        manifest.each_volume().any(|(host, info)| {
+            is_at_its_site(&host) && node.volume_counts(&info.volume) && !node.is_leaving(&info.volume)
+        })
+    };
     let told = vaults.filter_map(|(id, _)| {
         let end = manifest.gave_notice_at(id).filter(|_| node.counts(id) && !is_bucket(*id))?.millis().saturating_add(NOTICE_MS);
         let name = public(&plain(&node.name_of(id)));
@@ -80,7 +86,7 @@ pub fn notices_given(node: &Node) -> Vec<Notice> {
                 "{} has given notice, and your backup there is gone. If you miss any photos, ask its owner to look for that folder",
                 name
             )),
-            Condition::Retired => (now < end).then(|| notice!("host-gave-notice", "{} has given notice, and no longer has anything that your photos need. If you lack a place, ask its owner to take that back", name)),
+            Condition::Retired => (now < end && !has_successor(id)).then(|| notice!("host-gave-notice", "{} has given notice, and no longer has anything that your photos need. If you lack a place, ask its owner to take that back", name)),
             _ if now >= end => Some(notice!(
                 "host-gave-notice",
                 "{} gave notice, which ended on {}. It may delete your photos at any time. If you need another place, add one: {}. If it no longer has them: {}",
