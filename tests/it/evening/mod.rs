@@ -3,6 +3,7 @@
 mod advice;
 mod catalogs;
 mod copied_folders;
+mod freeing;
 mod guests;
 mod ingest;
 #[cfg(target_os = "linux")]

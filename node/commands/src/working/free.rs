@@ -101,12 +101,16 @@ async fn safe_shoots(
         });
         let relies_on = asked.await?.map_err(|refusal| {
             if refusal.causes().all(|cause| cause == Cause::OriginalsAreACopy) {
-                WorkingError::OriginalsCount { shoot: name, folder: quoted(&folder.path) }
+                WorkingError::OriginalsCount { shoot: name.clone(), folder: quoted(&folder.path) }
             } else {
-                WorkingError::NotSafeYet { shoot: name }
+                WorkingError::NotSafeYet { shoot: name.clone() }
             }
         })?;
-        reliance(&relies_on).into_iter().for_each(|warning| reporter.notice(warning));
+        // A card may be needed for the next job, but nothing is lost by waiting here.
+        if let Some(warning) = reliance(&relies_on) {
+            reporter.notice(warning);
+            return Err(WorkingError::NotSafeYet { shoot: name }.into());
+        }
     }
     Ok(safe)
 }
