@@ -15,12 +15,13 @@ use crate::words;
 
 /// The studio protects a folder on a share, and the laptop has that share mounted.
 struct Office {
+    // Dropped before the cluster: a node cannot be killed while it waits for an answer from a share that hangs.
+    studio_mount: Option<Share>,
+    laptop_mount: Option<Share>,
     cluster: Cluster,
     /// The folder as the server has it.
     served: PathBuf,
     on_laptop: PathBuf,
-    studio_mount: Option<Share>,
-    laptop_mount: Option<Share>,
 }
 
 impl Office {
