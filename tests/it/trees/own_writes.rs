@@ -1,4 +1,4 @@
-//! What Safelight itself writes into a protected folder is not unsaved work of the owner.
+//! Files that Safelight restores into a protected folder must not be reported as unsaved work.
 #![cfg(target_os = "linux")]
 
 use super::Plugged;

@@ -106,7 +106,7 @@ async fn safe_shoots(
                 WorkingError::NotSafeYet { shoot: name.clone() }
             }
         })?;
-        // A card may be needed for the next job, but nothing is lost by waiting here.
+        // Unlike formatting a card, freeing can wait, so every computer that the rule needs must answer now.
         if let Some(warning) = reliance(&relies_on) {
             reporter.notice(warning);
             return Err(WorkingError::NotSafeYet { shoot: name }.into());

@@ -68,7 +68,7 @@ impl Twins {
         let mut all = Edits::new();
         let (namesakes, rest): (Vec<_>, Vec<_>) =
             self.others.iter().partition(|(other, ..)| last_name(&other.folder) == self.name);
-        // A studio has one history of a folder. If that is known by its name, a similar one of that studio is of a copy.
+        // A studio protects a folder only once. If one of its folders matches by name, its other similar folders are copies.
         let mut matched_by_name = BTreeSet::new();
         for (other, moment, studio) in namesakes.into_iter().chain(rest) {
             let (overlap, theirs) = match self.compare(store, tree, other, *moment)? {
