@@ -6,7 +6,8 @@ mod shard;
 use prost::Message;
 
 pub use self::shard::{
-    FEEDER_FIRST, OFF_HOURS, SHARD_RANGES, ShardReply, ShardRequest, decode_shard_reply, encode_shard_reply,
+    DOWNLOAD_CAP, FEEDER_FIRST, OFF_HOURS, SHARD_RANGES, ShardReply, ShardRequest, decode_shard_reply,
+    encode_shard_reply,
 };
 use crate::id::{Hash, IdError, LibraryId, RecordId, RollId, VolumeId};
 use crate::schema::{self, join_request::Proof as WireProof, request::Kind as Ask, response::Kind as Say};

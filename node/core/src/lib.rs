@@ -52,6 +52,9 @@ pub mod event;
 
 pub mod node;
 
+// The plan by which a computer takes the place of a studio.
+pub mod recovery;
+
 // The one assessment of what is safe, and the clearance of destructive actions.
 pub mod safety;
 

@@ -24,6 +24,8 @@ pub struct ShardRequest {
 pub const FEEDER_FIRST: &str = "another node gets it first";
 /// How the refusal of a holder begins that sends nothing for now.
 pub const OFF_HOURS: &str = "it waits for its hours";
+/// The refusal of a bucket whose provider allows no downloads for now.
+pub const DOWNLOAD_CAP: &str = "the provider's download cap has been reached";
 
 /// Answers a [`ShardRequest`]: the length of the shard, after which its bao bytes follow, or why not.
 pub type ShardReply = std::result::Result<u64, String>;

@@ -306,6 +306,11 @@ impl Manifest {
         self.lost_entry(node).is_some_and(|said| matches!(&said.body, Body::Lost(lost) if lost.lost))
     }
 
+    /// When `node` was declared lost, if it is.
+    pub fn lost_at(&self, node: &NodeId) -> Option<Hlc> {
+        self.lost_entry(node).filter(|_| self.is_lost(node)).map(|entry| entry.hlc)
+    }
+
     pub(super) fn lost_entry(&self, node: &NodeId) -> Option<&Entry> {
         self.last(by_anybody(|by| Key::Lost(*node, by)))
     }

@@ -118,6 +118,10 @@ impl State {
             if goes && roll.data_bytes == 0 && is_replaced() && !is_here() {
                 continue;
             }
+            // Its photos were lost already, so deleting it loses nothing more.
+            if goes && self.is_stranded(&roll.roll) {
+                continue;
+            }
             add(&mut mass, (roll.files, roll.data_bytes), goes || more.contains(&roll.roll));
         }
         mass

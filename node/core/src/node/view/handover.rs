@@ -46,6 +46,20 @@ impl State {
         !self.manifest().has_enough_on(roll, |volume| self.still_exists(volume))
     }
 
+    /// Whether `roll` was lost with a studio before enough of it had reached the others. Unlike
+    /// [`Self::is_beyond_repair`], a thief cannot make this true by declaring vaults or running computers lost.
+    pub(crate) fn is_stranded(&self, roll: &RollId) -> bool {
+        let is_vault =
+            |volume: &VolumeId| self.manifest().host_of(volume).is_none_or(|host| !self.is_studio(&host));
+        let is_here = |volume: &VolumeId| self.ledger().contains_key(volume);
+        let is_connected = |volume: &VolumeId| {
+            self.manifest().host_of(volume).is_some_and(|host| self.connected().contains(&host))
+        };
+        !self.manifest().has_enough_on(roll, |volume| {
+            self.still_exists(volume) || is_vault(volume) || is_here(volume) || is_connected(volume)
+        })
+    }
+
     /// The lists that this studio should try to write anew, each with the rolls that it needs and that are beyond repair.
     /// No studio leaves it to another, which may run a version that cannot. Two replacements settle like two packings.
     pub fn broken_lists(&self) -> Vec<(Roll, BTreeSet<RollId>)> {

@@ -1,6 +1,6 @@
 //! Builds the repair planner's input for a roll, and plans its repair on a given pool.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::record::{Coding, Layout};
@@ -10,7 +10,7 @@ use crate::manifest::holds;
 use crate::node::facts::pool::{Among, Case, Planned, Pool};
 use crate::node::state::State;
 use crate::node::view::rolls::sealed_len;
-use crate::place::{LossRates, Planner, meets};
+use crate::place::{LossRates, Planner, Topology, VolumeView, kept_free, meets};
 use crate::repair::{NOWHERE, Repair, RollCondition, Stock, plan, plan_whole, wish_meets};
 
 impl State {
@@ -75,7 +75,9 @@ impl State {
             let body = self.manifest().body(roll);
             !rule.full || body.is_none_or(|body| self.has_literal_copies(body, pool, among))
         };
-        !wish_meets(pool.of(among), rule, condition) || self.waits_for_the_silent(roll, pool) || !copied()
+        let meets = wish_meets(pool.of(among), rule, condition)
+            || self.meets_after_seeding(rule, condition, pool.of(among));
+        !meets || self.waits_for_the_silent(roll, pool) || !copied()
     }
 
     /// Whether `roll` falls short of its rule, and something that is wanted on a volume whose node does not answer has not
@@ -228,7 +230,8 @@ impl State {
     pub(crate) fn plan_on(&self, roll: &RollId, rule: Rule, by: NodeId, pool: &Pool) -> Option<Planned> {
         let among = self.among(roll, pool);
         if among != Among::All || !self.waits_for_the_silent(roll, pool) {
-            return self.plan_among(roll, rule, by, pool, among);
+            let planned = self.plan_among(roll, rule, by, pool, among)?;
+            return Some(self.leaving_room_for_cards(planned, pool));
         }
         let first = self.plan_among(roll, rule, by, pool, Among::Answering)?;
         if first.repair != Repair::Stays {
@@ -238,7 +241,47 @@ impl State {
         Some(Planned { no_help_from: first.case, anew: first.anew || planned.anew, ..planned })
     }
 
-    /// The same with these volumes, by its own case or by that of one that stood like it.
+    /// Replaces a plan that takes the room which a studio keeps free for cards, if the other volumes can meet the rule. That room
+    /// would come back only a quarantine after the shards had been moved on.
+    fn leaving_room_for_cards(&self, planned: Planned, pool: &Pool) -> Planned {
+        let Some(case) = &planned.case else { return planned };
+        let volumes = pool.of(case.among);
+        let kept = self.room_kept_for_cards(volumes, planned.repair.added(&planned.condition));
+        if kept.is_empty() {
+            return planned;
+        }
+        let case = Case { leaves_room_for_cards: true, ..case.clone() };
+        let repair = pool.search_once(&case, planned.condition.sealed_len, || {
+            let rest = volumes.clone().less_room(&kept);
+            let rates = LossRates::default();
+            let mut planner = Planner::new(&rest, case.rule, &rates, case.from.as_ref()).strictly();
+            plan_whole(&rest, &mut planner, &case.rule, &rates, &planned.condition).unwrap_or(Repair::Stays)
+        });
+        if repair == Repair::Stays { planned } else { Planned { repair, case: None, anew: true, ..planned } }
+    }
+
+    /// The room that studios keep free on each volume. Empty if adding shards of `bytes` to the volumes `onto` leaves that alone.
+    fn room_kept_for_cards(
+        &self,
+        volumes: &Topology,
+        (onto, bytes): (Vec<VolumeId>, u64),
+    ) -> BTreeMap<VolumeId, u64> {
+        let kept = |view: &VolumeView| {
+            self.manifest().volume(&view.id).map_or(0, |(_, info)| kept_free(info.capacity))
+        };
+        let of_node = |node: NodeId| volumes.volumes().iter().filter(move |view| view.node == node);
+        let is_crowded = |node: &NodeId| {
+            let shards = of_node(*node).map(|view| onto.iter().filter(|id| **id == view.id).count());
+            let added = bytes.saturating_mul(shards.sum::<usize>() as u64);
+            let free = of_node(*node).map(|view| view.free).fold(0, u64::saturating_add);
+            free < of_node(*node).map(kept).fold(added, u64::saturating_add)
+        };
+        let receivers = BTreeSet::from_iter(onto.iter().filter_map(|id| Some(volumes.volume(*id)?.node)));
+        let crowded = receivers.into_iter().filter(|node| self.is_studio(node) && is_crowded(node));
+        crowded.flat_map(of_node).map(|view| (view.id, kept(view))).collect()
+    }
+
+    /// The same as [`Self::plan_on`] with these volumes, by its own case or by that of one that stood like it.
     fn plan_among(
         &self,
         roll: &RollId,
@@ -260,7 +303,7 @@ impl State {
         let rule = Rule { full: false, ..rule };
         let from = self.manifest().members().get(&by).map(|member| member.site.clone());
         let nameless = RollCondition { roll: RollId([0; 32]), sealed_len: 0, ..condition.clone() };
-        let case = Case { rule, among, from, condition: nameless };
+        let case = Case { rule, among, from, condition: nameless, leaves_room_for_cards: false };
         if let Some(repair) = pool.known(&case, &condition) {
             return Some(Planned { condition, repair, case: Some(case), no_help_from: None, anew: false });
         }

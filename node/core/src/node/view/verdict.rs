@@ -185,6 +185,11 @@ impl State {
         if short.any(|roll| self.waits_for_a_studio(&roll.roll)) {
             return Remedy::StartStudio;
         }
+        if let Some((_, journeys)) = self.after_seeding(self.pool().all())
+            && rolls.iter().any(|roll| self.waits_for_seeding(&roll.roll, self.pool()))
+        {
+            return Remedy::Carry(journeys);
+        }
         let absent = self
             .awaited_volumes()
             .filter(|(host, _)| self.is_near(host))
@@ -222,9 +227,9 @@ impl State {
         // Who was given up or has never answered is the last to hope for. After a recovery nobody has, and what was lost is a studio.
         let mut order: Vec<Missing> = missing.keys().copied().collect();
         order.sort_by_key(|one| match one {
-            Missing::Node(id) if self.counts(id) => (self.has_answered(id), !self.is_studio(id)),
-            Missing::Drive(id) => (false, !self.is_given_up(id)),
-            Missing::Node(_) => (false, false),
+            Missing::Node(id) if self.counts(id) => (true, self.has_answered(id), !self.is_studio(id)),
+            Missing::Drive(id) => (!self.is_given_up(id), false, true),
+            Missing::Node(_) => (false, false, false),
         });
         for one in order {
             left_out.insert(one);
