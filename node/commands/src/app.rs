@@ -1,6 +1,7 @@
 //! The handle that commands and pages share.
 
 use std::sync::Arc;
+use std::time::Instant;
 
 use parking_lot::Mutex;
 use safelight_common::Notice;
@@ -12,17 +13,23 @@ use safelight_library::Library;
 use safelight_library::landing::Landing;
 use safelight_proto::id::NodeId;
 use safelight_proto::vocabulary::Site;
+use tokio_util::sync::CancellationToken;
 
 use crate::accounts::People;
 use crate::alerts::notifier::Notifier;
 use crate::board::Board;
 use crate::overview::moves::Moves;
+use crate::recovery_state::RecoveryState;
 use crate::web_server::WebServer;
 
 /// The lower layers, and the state that concerns people.
 pub struct App {
-    /// How far a recovery is that goes on after a restart.
-    pub(crate) recovery: Mutex<Option<Notice>>,
+    pub(crate) started: Instant,
+    /// Cancelled when the node stops.
+    pub(crate) stopping: CancellationToken,
+    pub(crate) recovery: Mutex<RecoveryState>,
+    /// Held while a step of the recovery plan is carried out.
+    pub(crate) recovering: tokio::sync::Mutex<()>,
     pub(crate) engine: Arc<Engine>,
     pub(crate) library: Arc<Library>,
     pub(crate) tending: Arc<Tending>,

@@ -18,9 +18,9 @@ use crate::app::App;
 use crate::thin;
 use crate::{
     archive, bucket, cards, config, doctor, eject, files, find, guests, history, inbox, invite, kit, landing,
-    links, lockout, lost, moved, naming, nodes, notify, open, people, phrase_check, plan, previews, remove,
-    retire, rule, shoot, shoots, status, support_bundle, takeover, trash, verify, volume, volumes, watch,
-    working,
+    links, lockout, lost, moved, naming, nodes, notify, open, people, phrase_check, plan, previews,
+    recovery_plan, remove, retire, rule, shoot, shoots, status, support_bundle, takeover, trash, verify,
+    volume, volumes, watch, working,
 };
 
 /// The one list of commands.
@@ -105,6 +105,7 @@ commands! {
     RestoreFolders(export::RestoreFolders),
     RestoreEverything(everything::RestoreEverything),
     Takeover(takeover::Takeover),
+    RecoveryPlan(recovery_plan::RecoveryPlan),
     Lockout(lockout::Lockout),
     Verify(verify::Verify),
     Drill(drill::Drill),

@@ -109,7 +109,7 @@ pub enum Block {
 }
 
 /// Recovery instructions, for the pages and for the command line.
-pub const INSTRUCTIONS: [Block; 14] = [
+pub const INSTRUCTIONS: [Block; 11] = [
     Block::Heading("If the studio is gone and other computers still run"),
     Block::Text(WHAT_MUST_SURVIVE),
     Block::Text(
@@ -120,16 +120,13 @@ pub const INSTRUCTIONS: [Block; 14] = [
     ),
     Block::Command(
         "safelight recover --phrase-file phrase.txt --peer ADDRESS \\\n    \
-         --name NAME --site PLACE --volume FOLDER --to FOLDER-FOR-THE-PHOTOS",
+         --name NAME --site PLACE --volume BACKUP-DRIVE",
     ),
     Block::Text(
-        "The photos come back into the last folder, one folder for each shoot, and every\n\
-         file is checked against what it was when you took it in. Then start Safelight to\n\
-         keep the library protected, and leave it running:",
+        "It shows a plan and asks once. Then it puts your folders back, checks every file,\n\
+         and rebuilds the backup. If it is interrupted, run the same command again. For a\n\
+         plain copy of all your shoots as well, add --to FOLDER.",
     ),
-    Block::Command("safelight run"),
-    Block::Text("In a second terminal, name the place that is gone, so that repairs begin:"),
-    Block::Command("safelight lost --site PLACE-THAT-IS-GONE"),
     Block::Heading("If no computer runs any more, but drives are left"),
     Block::Text(
         "Every drive has plain files that explain themselves. Any set of drives that held\n\
@@ -151,7 +148,7 @@ pub const BUCKET_INSTRUCTIONS: [Block; 4] = [
     ),
     Block::Command(
         "safelight recover --phrase-file phrase.txt --bucket ADDRESS --keys-file keys.txt \\\n    \
-         --name NAME --site PLACE --volume FOLDER --to FOLDER-FOR-THE-PHOTOS",
+         --name NAME --site PLACE --volume BACKUP-DRIVE",
     ),
     Block::Text("After a theft, first delete the old keys at the provider. Then add to that command:"),
     Block::Command("--stolen --as-of \"DAY AND TIME JUST BEFORE THE THEFT\""),

@@ -50,6 +50,8 @@ pub mod phrase_check;
 pub mod plan;
 pub mod previews;
 pub mod recover;
+pub mod recovery_plan;
+mod recovery_state;
 pub mod rekey;
 pub mod remove;
 pub mod retire;

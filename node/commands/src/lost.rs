@@ -9,8 +9,10 @@ use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_engine::resolve::{LostSubject, nodes_named, resolve_nodes};
 use safelight_engine::rights::studio_only;
+use safelight_library::journal::lineage;
 use safelight_proto::id::NodeId;
-use safelight_proto::record::{Body, Lost};
+use safelight_proto::record::{Body, Key, Lost};
+use safelight_proto::vocabulary::Role;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +22,9 @@ use crate::overview::document::StatusDoc;
 use crate::overview::nodes::{NodeDoc, NodeState};
 use crate::overview::orphans;
 use crate::status::{Shoots, snapshot};
-use crate::takeover::others::recall_stale;
+use crate::takeover::folders::FormerFolder;
+use crate::takeover::others::{Other, recall_stale};
+use crate::takeover::survey::reserve_room;
 
 /// Declares a node or a site lost.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -56,6 +60,11 @@ impl Action for DeclareLost {
         if let Some(online) = nodes.iter().find(|node| node.state == NodeState::Online && is_found(node)) {
             return Err(LostError::IsOnline { name: online.name.clone() }.into());
         }
+        reserve_room(&app.library).await?;
+        let gone = Vec::from_iter(found.iter().copied());
+        if let Some(warning) = app.engine.core.ask(move |node| fewer_drives(node, &gone)).await? {
+            reporter.notice(warning);
+        }
         let bodies = found.iter().map(|node| Body::Lost(Lost { node: *node, lost: true })).collect();
         app.engine.core.settle(Event::Say(bodies)).await?;
         for backlog in backlogs.iter().filter(|backlog| found.iter().any(|id| id.to_string() == backlog.node))
@@ -77,6 +86,17 @@ impl Action for DeclareLost {
                 Step::TakeBucket { address: bucket.address }
             ));
         }
+        let own = lineage(&app.engine.store, app.engine.me);
+        for other in Other::all(&app.engine).await? {
+            let has_folders = !FormerFolder::in_setup(&other.parts).is_empty();
+            if let Some(node) =
+                nodes.iter().find(|node| is_found(node) && node.id == other.studio.to_string())
+                && has_folders
+                && !own.contains(&other.studio)
+            {
+                reporter.notice(folders_left(other.studio, &node.name));
+            }
+        }
         recall_stale(&app.engine, &Vec::from_iter(found.iter().copied())).await?;
         let after = snapshot(app, Shoots::All).await?;
         let lost = after.nodes.into_iter().filter(is_found).collect();
@@ -93,7 +113,51 @@ fn meant(node: &Node, what: &LostSubject) -> Result<Vec<NodeId>, Failure> {
             return Ok(others);
         }
     }
-    resolve_nodes(node, what)
+    let mut found = resolve_nodes(node, what)?;
+    if matches!(what, LostSubject::Site(_)) {
+        // Computers that were set up there after the others fell silent are replacements.
+        let silent = found.iter().filter(|id| !node.is_near(id));
+        let last_sign_of_life =
+            silent.filter_map(|id| node.manifest().get(&Key::Node(*id))).map(|entry| entry.hlc).max();
+        let is_replacement = |id: &NodeId| {
+            let admitted = node.manifest().members().admission(id).map(|record| record.hlc);
+            node.is_near(id) && last_sign_of_life.is_some() && admitted > last_sign_of_life
+        };
+        found.retain(|id| !is_replacement(id));
+    }
+    Ok(found)
+}
+
+/// Warns that the other places have to make up for drives that the `gone` studios had, and this computer lacks.
+pub(crate) fn fewer_drives(node: &Node, gone: &[NodeId]) -> Option<Notice> {
+    let drives = |computer: &NodeId| {
+        let all = node
+            .manifest()
+            .each_volume()
+            .filter(|(host, info)| host == computer && !node.is_leaving(&info.volume));
+        all.count()
+    };
+    let is_studio =
+        |id: &&NodeId| node.manifest().members().get(id).is_some_and(|member| member.role == Role::Studio);
+    let had_more = gone.iter().filter(is_studio).any(|studio| drives(studio) > 1);
+    (had_more && drives(&node.id()) == 1).then(|| {
+        notice!(
+            "one-drive",
+            "This computer has one backup drive, and the old one had more. Your other places may then need up to twice the room. \
+             If you can, add a second drive first: {}",
+            Step::AddVolume
+        )
+    })
+}
+
+/// Tells how to get the folders of a studio that is gone.
+pub(crate) fn folders_left(studio: NodeId, name: &str) -> Notice {
+    notice!(
+        "folders-left",
+        "The folders of {} are in your backup, and on no computer. To restore them here: {}",
+        public(&plain(name)),
+        Step::Replace { node: studio.short() }
+    )
 }
 
 /// `lost`.

@@ -9,14 +9,15 @@ use safelight_core::node::Node;
 use safelight_engine::resolve::node_named;
 use safelight_engine::rights::studio_only;
 use safelight_proto::id::NodeId;
-use safelight_proto::record::{Body, Explanation, Seeding};
-use safelight_proto::vocabulary::Site;
+use safelight_proto::record::{Admit, Body, Explanation, Seeding};
+use safelight_proto::vocabulary::{Role, Site};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
 use crate::nodes::NodesDoc;
+use crate::overview::questions::namesakes;
 use crate::status::{Shoots, snapshot};
 
 /// Declares that a node stands at its own site from now on, or why it was seen at another.
@@ -51,8 +52,12 @@ impl Action for Moved {
         }
         let name = self.node.clone();
         let has_arrived = self.instead.is_none();
-        let record = app.engine.core.ask(move |node| self.record(node, id)).await??;
-        app.engine.core.settle(Event::Say(vec![Body::Seeding(record)])).await?;
+        let record = app.engine.core.ask(move |node| match own_place(node, id).filter(|_| has_arrived) {
+            Some(admit) => Ok(Body::Admit(admit)),
+            None => self.record(node, id).map(Body::Seeding),
+        });
+        let record = record.await??;
+        app.engine.core.settle(Event::Say(vec![record])).await?;
         if has_arrived && let Some(site) = app.engine.core.ask(move |node| seen_at(node, id)).await? {
             reporter.notice(notice!(
                 "{} is still on the same network as a computer at {}, and counts as being there. If it has only just left, try again in ten minutes.",
@@ -86,6 +91,15 @@ impl Moved {
             Some(NotMoved::NotYet) | None => Err(MovedError::IsAtItsPlace { node: self.node }),
         }
     }
+}
+
+/// Gives a vault that only shares the name of its place with the studio a place of its own, which is called after it.
+fn own_place(node: &Node, id: NodeId) -> Option<Admit> {
+    let is_seeded = node.manifest().seeding_at(&id).is_some();
+    let site = Site::new(&node.name_of(&id)).filter(|site| !node.sites().contains(site));
+    let site =
+        site.or_else(|| Site::new(&id.short())).filter(|_| !is_seeded && namesakes(node).contains(&id))?;
+    Some(Admit { node: id, role: Role::Vault, site })
 }
 
 /// The site of a computer that `id` has met. Where there are several, that of the oldest member: a new NAS is filled at the

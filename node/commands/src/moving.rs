@@ -30,9 +30,11 @@ use crate::app::App;
 use crate::bucket::add::BucketAdd;
 use crate::departure::say_retired;
 use crate::overview::moves::{Moves, folders_not_moved};
+use crate::retire::hand_over_late;
 use crate::takeover::folders::{FormerFolder, on_its_drive};
 use crate::takeover::handover::{self, Handover, heir, movable};
 use crate::takeover::others::Other;
+use crate::takeover::survey::Answers;
 use crate::takeover::unlisted;
 use crate::takeover::{SHOWN_MS, Takeover, TakeoverDoc, copy};
 use crate::volume::add::VolumeAdd;
@@ -89,7 +91,11 @@ impl Mover {
                 .filter(|(_, since)| since.abs_diff(wall_millis()) < SHOWN_MS)
                 .map(|(id, _)| node.name_of(&id))
         });
-        let (heir, given) = (heir.await?, Handover::of(&self.app));
+        let heir = heir.await?;
+        if heir.is_some() {
+            hand_over_late(&self.app).await?;
+        }
+        let given = Handover::of(&self.app);
         if heir.is_some() && given.is_some() {
             self.retire_when_done().await?;
         }
@@ -258,7 +264,14 @@ async fn catch_up(
         Box::pin(Takeover { studio: Some(studio.to_string()), ..Takeover::default() }.perform(app, reporter))
             .await?;
         let taken = moments.clone();
-        with_store(&app.engine, move |store| store.keep_document(&key, &taken)).await?;
+        with_store(&app.engine, move |store| {
+            // A confirmed plan goes on to restore what has just been taken over.
+            Answers::change(store, |confirmed| {
+                confirmed.iter_mut().for_each(|answers| answers.started.clear())
+            })?;
+            store.keep_document(&key, &taken)
+        })
+        .await?;
         for folder in Folder::all(&app.library) {
             folder.shared.catch_up().await;
         }

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use safelight_common::notice::public;
 use safelight_common::units::{counted, plain, sample};
-use safelight_common::{Failure, Outcome, Reporter, Step, notice};
+use safelight_common::{DEFAULT_TIMEOUT, Failure, Notice, Outcome, Reporter, Step, notice, wall_millis};
+use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_engine::resolve::node_named;
 use safelight_engine::rights::RightsError;
@@ -28,8 +29,11 @@ use crate::takeover::copy;
 use crate::takeover::folders::FormerFolder;
 use crate::takeover::handover::{self, Handover, heir, movable};
 use crate::takeover::others::Other;
-use crate::takeover::unlisted;
+use crate::takeover::{SHOWN_MS, unlisted};
 use crate::volumes::VolumesDoc;
+
+/// The store's key for the time at which the owner retired this computer on itself. Only that releases the buckets' keys.
+const RETIRED_HERE: &str = "retired-here";
 
 /// Lets a node leave, once it is emptied.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -47,8 +51,13 @@ impl Action for Retire {
             return Err(RightsError::StudioOnly { what: "let another computer leave".into() }.into());
         }
         bucket::refresh(&app.engine, Leaver::Node(id), reporter).await?;
+        if id == app.engine.me {
+            with_store(&app.engine, |store| store.keep_document(RETIRED_HERE, &wall_millis())).await?;
+        }
         if id != app.engine.me || !hand_over(app, reporter).await? {
             say_retired(&app.engine, Leaver::Node(id), true).await?;
+            let advice = app.engine.core.ask(move |node| buckets_left(node, id)).await?;
+            advice.into_iter().for_each(|advice| reporter.notice(advice));
         }
         if app.engine.has_reading_key()
             && let Err(failure) =
@@ -65,6 +74,32 @@ impl Action for Retire {
         });
         chosen(app, &own.await?).await
     }
+}
+
+/// Hands over if the owner has retired this computer here, and a successor has turned up since.
+pub(crate) async fn hand_over_late(app: &Arc<App>) -> Result<(), Failure> {
+    let asked_ms: u64 = app.engine.store.document(RETIRED_HERE);
+    let is_retired = app.engine.core.ask(|node| node.manifest().is_retired(&Leaver::Node(node.id()))).await?;
+    if is_retired && asked_ms.abs_diff(wall_millis()) < SHOWN_MS && Handover::of(app).is_none() {
+        let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
+        hand_over(app, &reporter).await?;
+    }
+    Ok(())
+}
+
+/// Advice for each bucket that `leaver` looks after.
+pub(crate) fn buckets_left(node: &Node, leaver: NodeId) -> Vec<Notice> {
+    let advise = |address: String| {
+        notice!(
+            "{} looks after the bucket {}, which needs another computer. It moves to the one that replaces it with `{}`. \
+             Or add it on a computer that stays: {}",
+            public(&plain(&node.name_of(&leaver))),
+            public(&address),
+            Step::Takeover.there(),
+            Step::TakeBucket { address: address.clone() }.there()
+        )
+    };
+    movable(node, leaver).into_iter().filter_map(|(_, bucket)| bucket).map(advise).collect()
 }
 
 /// Gives this studio's drives and buckets to the one that replaces it. Returns whether it has any: then it retires once they have moved.

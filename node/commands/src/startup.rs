@@ -20,7 +20,8 @@ use crate::app::App;
 use crate::serving::setup::Protection;
 use crate::web_server::WebServer;
 use crate::{
-    alerting, backlog_report, departure_check, lockout, moving, recover, takeover, thin, trash, working,
+    alerting, backlog_report, departure_check, lockout, moving, recover, recovery_plan, takeover, thin,
+    trash, working,
 };
 
 /// A node that runs, with all its layers.
@@ -67,7 +68,10 @@ impl RunningApp {
             board: Default::default(),
             arrivals,
             setup_problem: Default::default(),
+            started: std::time::Instant::now(),
             recovery: Default::default(),
+            recovering: Default::default(),
+            stopping: Default::default(),
             web: web.clone(),
         });
         if let Err(failure) = Protection::set_rule(&app.engine).await {
@@ -89,6 +93,7 @@ impl RunningApp {
             tasks.start(takeover::visiting::VisitingFolders::new(&app.library));
             tasks.start(takeover::bequests::LateMoments(Arc::clone(&app.library)));
             tasks.start(moving::Mover::new(&app));
+            tasks.start(recovery_plan::worker::RecoveryWorker(Arc::clone(&app)));
             tasks.start(lockout::Withdrawals::new(&app));
             if let Some(recovery) = recover::job::resume(&app) {
                 tasks.spawn(Job { name: "recovery", activity: "bringing your photos back" }, recovery);
@@ -106,6 +111,7 @@ impl RunningApp {
     }
 
     pub async fn stop(self) {
+        self.app.stopping.cancel();
         if self.app.engine.has_reading_key() {
             backlog_report::report_before_stop(&self.app.library).await;
         }

@@ -24,13 +24,16 @@ use crate::links::recall::{self, Recall};
 use crate::withdrawn::{self, Withdrawn};
 
 /// Notes that are made again, or only shown for a while. The log tells of them.
-const DISPOSABLE: [&str; 15] = [
+const DISPOSABLE: [&str; 18] = [
     "last-recovery",
     "arrivals",
     "deleted-doubles",
     "thinning-rescue",
     "last-shrinking",
     "recovery-folders",
+    "recovery-plan",
+    "plain-copy",
+    "retired-here",
     "recovery-result",
     "recovery-notes",
     "recovery-notices",

@@ -5,37 +5,66 @@
 
 use std::collections::VecDeque;
 use std::io::IsTerminal;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::{fmt, io};
 
 use parking_lot::Mutex;
 use safelight_core::shown::plain;
-use tracing::Level;
+use tracing::{Level, Metadata};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::field::RecordFields;
-use tracing_subscriber::fmt::FormatFields;
 use tracing_subscriber::fmt::format::{DefaultFields, Writer};
 use tracing_subscriber::fmt::writer::MakeWriterExt;
+use tracing_subscriber::fmt::{FormatFields, MakeWriter};
 
 use crate::screen::tell;
+use crate::units::rfc3339;
+use crate::wall_millis;
 
 /// Lines that are remembered for a support bundle, and the most of each, in bytes.
 const REMEMBERED: usize = 500;
 const LINE: usize = 1_000;
 
 static RECENT: Mutex<VecDeque<String>> = Mutex::new(VecDeque::new());
+/// Set once this process has worked for another library.
+static HAS_GUESTS: AtomicBool = AtomicBool::new(false);
 
 /// The last lines of the log, the oldest first.
 pub fn recent() -> Vec<String> {
     RECENT.lock().iter().cloned().collect()
 }
 
-/// Remembers what is written to it, line by line.
+/// From now on, [`recent`] has only the level and the source line of each event. Guests' nodes share threads and code with the
+/// host's, so any message or field may name a guest's computer.
+pub fn withhold_details() {
+    HAS_GUESTS.store(true, Ordering::SeqCst);
+}
+
+/// Keeps the latest events for a support bundle.
 struct Memory;
 
-impl io::Write for Memory {
+/// Receives one event, and knows where in the program it was logged.
+struct Remembered(String);
+
+impl MakeWriter<'_> for Memory {
+    type Writer = Remembered;
+
+    fn make_writer(&self) -> Remembered {
+        Remembered(String::new())
+    }
+
+    fn make_writer_for(&self, event: &Metadata<'_>) -> Remembered {
+        Remembered(format!("{} {}:{}", event.level(), event.target(), event.line().unwrap_or(0)))
+    }
+}
+
+impl io::Write for Remembered {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         // The colours are for a terminal.
-        let text = anstream::adapter::strip_str(&String::from_utf8_lossy(bytes)).to_string();
+        let mut text = anstream::adapter::strip_str(&String::from_utf8_lossy(bytes)).to_string();
+        if HAS_GUESTS.load(Ordering::SeqCst) {
+            text = format!("{} {}", rfc3339(wall_millis()), self.0);
+        }
         let mut recent = RECENT.lock();
         for line in text.lines() {
             if recent.len() >= REMEMBERED {
@@ -72,7 +101,7 @@ pub fn start(detail: Detail, verbose: u8) {
         .fmt_fields(PlainFields)
         .with_env_filter(filter)
         // What is said in more detail may have names in it.
-        .with_writer(io::stderr.and((|| Memory).with_max_level(Level::INFO)))
+        .with_writer(io::stderr.and(Memory.with_max_level(Level::INFO)))
         .with_ansi(io::stderr().is_terminal());
     if let Err(error) = subscriber.with_target(verbose > 0).try_init() {
         tell(&format!("logging could not be started: {error}"));

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, RwLock};
 use safelight_bucket::{Bucket, BucketError};
@@ -110,6 +110,9 @@ pub struct StudioReport {
     pub predecessors: Vec<(NodeId, u64)>,
 }
 
+/// A provider that has reported a download cap is not asked for shards for this long.
+const DOWNLOAD_CAP_PAUSE: Duration = Duration::from_secs(15);
+
 /// What the node of a bucket has in place of drives.
 pub struct Tended {
     pub bucket: Arc<Bucket>,
@@ -117,6 +120,8 @@ pub struct Tended {
     pub(crate) tender: Arc<Engine>,
     /// Why the bucket could not be read at the last look.
     pub(crate) read_problem: Mutex<Option<BucketError>>,
+    /// When the provider last refused a download because of a cap.
+    pub(crate) capped_at: Mutex<Option<Instant>>,
     pub(crate) unmerged: Mutex<Unmerged>,
     /// Asks for a survey, after a read has failed.
     pub(crate) suspicion: Signal,
@@ -142,6 +147,7 @@ impl Tended {
             bucket: Arc::new(bucket),
             tender,
             read_problem,
+            capped_at: Mutex::default(),
             unmerged: Mutex::default(),
             suspicion,
             surveying,
@@ -156,6 +162,12 @@ impl Tended {
 
     pub fn read_problem(&self) -> Option<BucketError> {
         self.read_problem.lock().clone()
+    }
+
+    /// Whether the provider refuses downloads because of a cap, as far as the last attempt showed.
+    pub(crate) fn is_capped(&self) -> bool {
+        self.capped_at.lock().is_some_and(|at| at.elapsed() < DOWNLOAD_CAP_PAUSE)
+            || matches!(self.read_problem(), Some(BucketError::SpendingCap { .. }))
     }
 
     pub fn problem(&self) -> Option<BucketError> {

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 use futures::FutureExt;
 use parking_lot::Mutex;
-use safelight_common::{Failure, Signal, blocking, timing};
+use safelight_common::{Failure, Signal, blocking, telemetry, timing};
 use safelight_store::StoreError;
 use safelight_store::home::Home;
 
@@ -49,8 +49,23 @@ impl Hosting {
         self.guests.lock().clone()
     }
 
+    /// The same, but complete also right after this computer's start.
+    pub async fn started_guests(&self) -> BTreeMap<String, Result<Arc<Engine>, String>> {
+        if self.guests.lock().is_empty() {
+            self.refresh().await;
+        }
+        drop(self.running.lock().await);
+        self.guests()
+    }
+
     pub fn home_of(&self, name: &str) -> PathBuf {
         self.homes.join(HEXLOWER.encode(name.as_bytes()))
+    }
+
+    /// Where the next guest would listen. It joins from there, so that its library can call it.
+    pub fn next_addresses(&self) -> Vec<SocketAddr> {
+        let port = self.listen.first().and_then(|host| free_port(*host, None)).unwrap_or(0);
+        self.listen.iter().map(|address| SocketAddr::new(address.ip(), port)).collect()
     }
 
     /// Starts the node of every home that has none, and passes the host's limits on. One that fails stops no other.
@@ -75,6 +90,7 @@ impl Hosting {
     }
 
     async fn start(&self, name: &str) -> Result<Running, Failure> {
+        telemetry::withhold_details();
         let failed = |error| Failure::new(format!("{error}"));
         let loaded = Loaded::load(&Home::open(&self.home_of(name))?).await.map_err(failed)?;
         let (store, mut listen) = (Arc::clone(&loaded.store), self.listen.clone());
@@ -137,12 +153,14 @@ fn names_in(homes: &Path) -> Vec<String> {
         .collect()
 }
 
+/// The ports that the guests of a host at `port` usually have.
+pub fn guest_ports(port: u16) -> impl Iterator<Item = u16> {
+    (PORT_OFFSET..).take(MAX_GUESTS).filter_map(move |offset| port.checked_add(offset))
+}
+
 /// The port that a guest has `kept`, else one near the host's, else any.
 fn free_port(host: SocketAddr, kept: Option<u16>) -> Option<u16> {
-    let near = (PORT_OFFSET..)
-        .take(MAX_GUESTS)
-        .filter_map(|offset| host.port().checked_add(offset))
-        .filter(|_| host.port() != 0 && kept.is_none());
+    let near = guest_ports(host.port()).filter(|_| host.port() != 0 && kept.is_none());
     kept.into_iter().chain(near).chain([0]).find_map(|port| {
         let address = std::net::TcpListener::bind((host.ip(), port)).ok()?.local_addr().ok()?;
         std::net::UdpSocket::bind(address).is_ok().then_some(address.port())

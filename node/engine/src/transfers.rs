@@ -36,6 +36,10 @@ impl Transfers {
         (gets_it(&to) || !feeders.iter().any(gets_it)).then(|| join(&mut sends, (roll, to)))
     }
 
+    pub fn is_remaking(&self) -> bool {
+        self.remakes.lock().values().any(|lock| lock.strong_count() > 0)
+    }
+
     /// Waits until no other shards of `roll` are being made. Whoever comes second reads what the first has downloaded.
     pub async fn remaking(&self, roll: RollId) -> OwnedMutexGuard<()> {
         let lock = join(&mut self.remakes.lock(), roll);

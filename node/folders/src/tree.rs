@@ -55,6 +55,11 @@ pub fn is_missing(item: &Item) -> bool {
     item.file().is_some_and(|file| file.presence == Presence::Missing)
 }
 
+/// Whether a file is missing because it was removed from this computer's folder. Only those keep a time of change.
+pub fn has_vanished_here(item: &Item) -> bool {
+    item.file().is_some_and(|file| file.presence == Presence::Missing && file.changed_ns.is_some())
+}
+
 pub fn is_suspected(file: &FileItem, kind: Suspicion) -> bool {
     file.doubt.is_some_and(|doubt| doubt.kind == kind)
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use safelight_common::{CardContents, blocking};
 use safelight_core::seal::ReadingKey;
 use safelight_engine::Engine;
-use safelight_proto::id::ShootId;
+use safelight_proto::id::{RollId, ShootId};
 use safelight_store::StoreError;
 use safelight_store::home::Home;
 
@@ -36,6 +36,8 @@ pub struct Library {
     /// For edits that wait to go into one roll.
     pub(crate) gathered: PathBuf,
     pub(crate) recent_chunks: RecentChunks,
+    /// The unknown rolls that could not be adopted, and the number of drives that were open then.
+    pub(crate) unadoptable: parking_lot::Mutex<(BTreeSet<RollId>, usize)>,
     pub(crate) on_card_stored: Box<dyn Fn(StoredCard) + Send + Sync>,
 }
 
@@ -74,6 +76,7 @@ impl Library {
             scratch,
             gathered: home.gathered(),
             recent_chunks: RecentChunks::default(),
+            unadoptable: Default::default(),
             on_card_stored: Box::new(on_card_stored),
         }))
     }

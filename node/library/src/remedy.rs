@@ -10,6 +10,7 @@ use safelight_common::{Notice, Step, notice};
 use safelight_core::node::{Node, VisibleDrives};
 use safelight_core::place::{Addition, Journey, Remedy, RollView, UnexplainedLaptop, list};
 use safelight_engine::Engine;
+use safelight_engine::workers::drives::arrived_carriers;
 use safelight_proto::record::VolumeFault;
 use safelight_proto::vocabulary::{Rule, Site};
 
@@ -42,6 +43,17 @@ pub fn cheapest(
             ));
         }
         Remedy::Free { .. } | Remedy::Add(_) => {
+            if let Some((id, (folder, _))) =
+                arrived_carriers(node).iter().find_map(|id| own.get_key_value(id))
+                && matches!(&remedy, Remedy::Add(additions) if additions.iter().all(|one| one.site.is_some()))
+                && engine.has_reading_key()
+            {
+                return Some(notice!(
+                    "keep the carried drive {} as a backup drive: {}",
+                    public(&drive_label(folder)),
+                    Step::KeepVolume { id: id.short() }
+                ));
+            }
             // A bucket that refuses its keys offers no room, and mending that costs nothing.
             let refusing = node.manifest().each_volume().find_map(|(host, info)| {
                 let is_meant = info.free == 0 && node.counts(&host) && !node.is_leaving(&info.volume);

@@ -167,6 +167,10 @@ impl Endpoint {
         self.port
     }
 
+    pub fn with_port(&self, port: u16) -> Self {
+        Self { host: self.host.clone(), port: Some(port) }
+    }
+
     /// The same, as addresses of a node.
     pub fn addresses(&self, node: NodeId) -> [Address; 2] {
         self.places(DEFAULT_PORT).map(|place| Address::new(node, place))

@@ -49,7 +49,7 @@ mod transport;
 
 use tokio::sync::mpsc;
 
-pub use crate::address::{Address, Endpoint, is_local_network};
+pub use crate::address::{Address, DEFAULT_PORT, Endpoint, is_local_network};
 pub use crate::config::{NetConfig, NetError};
 pub use crate::connection::{Connection, Way};
 pub use crate::handle::event::{Channel, NetEvent, ReplyHandle, Verdict, VerdictHandle};

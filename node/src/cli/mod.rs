@@ -46,6 +46,7 @@ mod progress;
 mod qr;
 mod question;
 mod recover;
+mod recovery_plan;
 mod rekey;
 mod remove;
 mod restore;

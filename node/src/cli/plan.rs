@@ -99,6 +99,7 @@ pub(super) fn page(document: &PlanDoc) -> String {
         text.push_str(&healing(document.after, &document.unhealable));
     }
     text.push_str(&risk::change(&document.risk));
+    text.extend(document.to_do.iter().map(|advice| format!("\n{}\n", plain(advice))));
     text
 }
 

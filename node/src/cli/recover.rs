@@ -1,26 +1,43 @@
 //! `recover`: the library comes back on a new computer.
 
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
 use safelight_commands::kit::WHAT_MUST_SURVIVE;
+use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::phrase::parse_phrase;
 use safelight_commands::recover::{FromBucket, RecoverDoc, Recovery, recover as bring_back};
-use safelight_common::units::moment;
+use safelight_commands::recovery_plan::RecoveryPlan;
+use safelight_commands::recovery_plan::document::RecoveryDoc;
+use safelight_commands::status::Status;
+use safelight_commands::volume::add::VolumeAdd;
+use safelight_common::screen::tell;
+use safelight_common::units::{moment, short};
 use safelight_common::{Failure, Outcome, wall_millis};
+use safelight_core::seal::RecoveryPhrase;
 use safelight_core::shown::last_word;
 use safelight_library::listing::as_of::AsOf;
 use safelight_library::naming::template::Template;
+use safelight_store::home::Home;
+use safelight_web::http::address::Loopback;
+use serde::Deserialize;
+use tokio_util::sync::CancellationToken;
 
 use super::args::GlobalArgs;
 use super::bucket::AccessArgs;
+use super::client::read;
 use super::here::{attend, block_on};
+use super::home::absolute_volume;
 use super::new_node::NewNodeArgs;
 use super::nodes::nodes_table;
 use super::output::Shown;
 use super::question::{ask_for, say};
+use super::recovery_plan::{self, WithPlan};
 use super::restore::{came_back, hand_over, note_owner};
 use super::{phrase, takeover, values};
+use crate::run::serve_until;
+use crate::service::{Scope, Service};
 
 /// What to do when files did not come back and computers did not answer.
 const MISSING_PIECES: &str = "\
@@ -33,10 +50,11 @@ If only their drives are left, bring all drives together: safelight salvage DRIV
 #[derive(Debug, Args)]
 #[command(
     after_help = format!("{WHAT_MUST_SURVIVE}\n\n\
-                        The page that `safelight kit` made has the words and addresses. Photos come back with --to, a folder for each shoot.\n\
+                        The page that `safelight kit` made has the words and addresses. It shows a plan, and asks once before it restores\n\
+                        your folders and rebuilds the backup. --to makes a plain copy first, a folder for each shoot.\n\
                         If it is interrupted, give the same command again, or start Safelight: it goes on by itself.\n\n\
                         Example: safelight recover --phrase-file phrase.txt --peer nas.example.org \\\n           \
-                        --name studio-2 --site studio --volume /photos/safelight --to /photos/back")
+                        --name studio-2 --site studio --volume /photos/safelight")
 )]
 pub struct RecoverArgs {
     /// The recovery phrase; - reads standard input
@@ -66,10 +84,13 @@ pub struct RecoverArgs {
     /// The old studio was stolen: do not take over its links, people, alerts and certificate authority
     #[arg(long)]
     stolen: bool,
+    /// Carry out the plan without asking: restore the old studio's folders, give it up, and wait until the library is safe
+    #[arg(long)]
+    yes: bool,
 }
 
 pub fn recover(args: RecoverArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    let RecoverArgs { phrase_file, mut peers, address, access, as_of, node, to, name_template, stolen } =
+    let RecoverArgs { phrase_file, mut peers, address, access, as_of, node, to, name_template, stolen, yes } =
         args;
     if phrase_file.is_none() && !global.asks() {
         return Err(Failure::usage("this needs the recovery phrase; nothing was made")
@@ -93,22 +114,131 @@ pub fn recover(args: RecoverArgs, global: &GlobalArgs) -> Result<Shown, Failure>
                         If one is in this home or office, press Enter:";
         peers.extend(ask_for(question, None, address)?);
     }
+    let volumes = node.volumes.clone();
     let plan = node.plan(global)?;
-    let recovery =
-        Recovery { home: global.home()?, plan, peers, buckets, to: to.clone(), name_template, stolen };
-    let outcome = attend(global.patience(), |reporter| {
-        let reporter = &if global.timeout.is_none() {
-            reporter.outlasting_outages(wall_millis())
-        } else {
-            reporter.clone()
-        };
-        block_on(async {
-            let recovered = bring_back(recovery, &phrase, reporter).await?;
-            Ok(Outcome::judged(recovered.complete, recovered.document))
-        })
+    let has_plan = yes || global.asks();
+    let home = global.home()?;
+    if has_plan && to.is_none() && is_running(&home) {
+        return continue_on_running_node(&phrase, &volumes, global, yes);
+    }
+    let recovery = Recovery { home, plan, peers, buckets, to: to.clone(), name_template, stolen, has_plan };
+    let recovered = attend(global.patience(), |reporter| match global.timeout {
+        None => bring_back(recovery, &phrase, &reporter.outlasting_outages(wall_millis())),
+        Some(_) => bring_back(recovery, &phrase, reporter),
     })?;
-    let to = to.as_deref().unwrap_or(Path::new(""));
-    Ok(Shown::new(outcome.encode(), page).with(|document| note_owner(document, to)))
+    let mut outcome = Outcome::judged(recovered.complete, recovered.document).encode();
+    let done = if has_plan { carry_out_plan(global, recovered.is_rehearsal, yes)? } else { None };
+    let shown = match done {
+        None => Shown::new(outcome, page),
+        Some((of_plan, is_running)) => {
+            recovery_plan::add_outcome(&mut outcome, of_plan);
+            outcome.document["running"] = is_running.into();
+            Shown::new(outcome, page_with_plan)
+        }
+    };
+    Ok(shown.with(|document| note_owner(document, to.as_deref().unwrap_or(Path::new("")))))
+}
+
+fn is_running(home: &Path) -> bool {
+    Home::open(home).is_ok_and(|home| home.is_locked().unwrap_or(false))
+}
+
+/// The command was repeated while Safelight runs: adds the drives that are new, and goes on with the plan.
+fn continue_on_running_node(
+    phrase: &RecoveryPhrase,
+    volumes: &[String],
+    global: &GlobalArgs,
+    yes: bool,
+) -> Result<Shown, Failure> {
+    let status: StatusDoc = read(global.perform(Status { shoot: None }.into())?)?;
+    if status.library != phrase.library().to_string() {
+        return Err(Failure::new(
+            "this computer belongs to another library than those words; nothing was changed",
+        ));
+    }
+    for volume in volumes {
+        let volume = absolute_volume(volume)?;
+        let path = volume.split(',').next();
+        if status.volumes.iter().all(|known| known.path.as_deref() != path) {
+            global.perform(VolumeAdd { volume }.into())?;
+        }
+    }
+    let Some(waiting) = recovery_plan::agree(global, None, yes)? else {
+        return Ok(Shown::same("No plan was carried out.\nNext: safelight status\n".into()));
+    };
+    let mut outcome = Outcome::done(serde_json::json!({ "library": status.library, "running": true }));
+    recovery_plan::add_outcome(&mut outcome, global.perform(waiting.into())?);
+    Ok(Shown::new(outcome, |done: &WithPlan| recovery_plan::page(&done.plan)))
+}
+
+/// Runs the node for as long as the plan takes. Returns the plan's outcome, and whether Safelight keeps running as a service.
+fn carry_out_plan(
+    global: &GlobalArgs,
+    is_rehearsal: bool,
+    yes: bool,
+) -> Result<Option<(Outcome, bool)>, Failure> {
+    let dir = global.home()?;
+    // A person's recovery may take weeks, and must outlast a restart. A script decides by itself how Safelight starts.
+    let service = Service::new(Scope::Session, &dir)
+        .ok()
+        .filter(|service| !yes && !is_rehearsal && service.check().is_ok());
+    let follow = |waiting: RecoveryPlan| global.perform(waiting.into());
+    let Some(service) = service else {
+        let done = while_running(&dir, is_rehearsal, || {
+            recovery_plan::agree(global, None, yes)?.map(follow).transpose()
+        })?;
+        return Ok(done.map(|outcome| (outcome, false)));
+    };
+    let Some(waiting) = while_running(&dir, is_rehearsal, || recovery_plan::agree(global, None, yes))? else {
+        return Ok(None);
+    };
+    if service.install().inspect_err(|failure| tell(&failure.told())).is_ok() {
+        tell("Safelight now starts whenever you log in, and goes on by itself if you close this window.");
+        return Ok(Some((follow(waiting)?, true)));
+    }
+    Ok(Some((while_running(&dir, is_rehearsal, || follow(waiting))?, false)))
+}
+
+/// Runs the node in this process during `work`. Its ports are free ones, so that it disturbs no other node on this computer.
+fn while_running<T>(
+    dir: &Path,
+    is_rehearsal: bool,
+    work: impl FnOnce() -> Result<T, Failure>,
+) -> Result<T, Failure> {
+    let home = Home::open(dir)?;
+    let _lock = home.lock()?;
+    let listen =
+        SocketAddr::from((if is_rehearsal { Ipv4Addr::LOCALHOST } else { Ipv4Addr::UNSPECIFIED }, 0));
+    let dashboard = Loopback::new((Ipv4Addr::LOCALHOST, 0).into());
+    let stop = CancellationToken::new();
+    std::thread::scope(|scope| {
+        let node = scope.spawn(|| block_on(serve_until(&home, Some(vec![listen]), None, dashboard, &stop)));
+        let done = work();
+        stop.cancel();
+        node.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
+        done
+    })
+}
+
+/// `recover` with a plan that was carried out.
+#[derive(Deserialize)]
+struct Finished {
+    #[serde(flatten)]
+    recovered: RecoverDoc,
+    plan: RecoveryDoc,
+    running: bool,
+}
+
+fn page_with_plan(Finished { recovered, plan, running }: &Finished) -> String {
+    let mut text = "This computer is a studio of your library again.\n".to_owned();
+    if recovered.restored.files > 0 || !recovered.restored.files_failed.is_empty() {
+        text.push_str(&came_back(&recovered.restored));
+    }
+    text.push_str(&recovery_plan::page(plan));
+    if !running {
+        text.push_str("Safelight is not running now. To back up your new work, start it: safelight run\n");
+    }
+    text + &hand_over(&recovered.restored)
 }
 
 pub(super) fn page(document: &RecoverDoc) -> String {
@@ -132,9 +262,14 @@ pub(super) fn page(document: &RecoverDoc) -> String {
         }
         text.push_str("\nOnce Safelight runs here, say of each that is gone for good:\n");
         for node in &document.silent {
-            text.push_str(&format!("  safelight lost {}\n", last_word(&node.name)));
+            let has_namesake = document.silent.iter().filter(|other| other.name == node.name).count() > 1;
+            let meant = if has_namesake { short(&node.id) } else { last_word(&node.name).to_string() };
+            text.push_str(&format!("  safelight lost {meant}\n"));
         }
         text.push_str("One that was stolen has to be shut out instead, with `safelight remove`.\n");
+        text.push_str(
+            "`safelight takeover --yes` gives up the old studio and restores its folders in one step.\n",
+        );
     }
     text.push_str("Next: safelight run\n");
     text + &hand_over(&document.restored)

@@ -59,8 +59,7 @@ const RECOVER: &str = "\
 To get a library back, you need its 24 words and the address of any computer that is left.
 The page from `safelight kit` has both; `safelight nodes` on that computer shows the address, too.
 They are the way in. The photos come from all places that survive, so have all of those switched on.
-Next: safelight recover --phrase-file - --peer HOST --to FOLDER
-Then: safelight service install
+Next: safelight recover
 No computer is left, but drives are? safelight salvage --help
 ";
 

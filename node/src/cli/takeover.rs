@@ -4,15 +4,19 @@ use clap::Args;
 use safelight_commands::lockout::{Lockout, LockoutDoc};
 use safelight_commands::takeover::{Takeover, TakeoverDoc};
 use safelight_common::units::{counted, plain};
-use safelight_common::{Failure, Notice};
+use safelight_common::{Failure, Notice, Outcome};
 
 use super::args::GlobalArgs;
 use super::history::{TimeArgs, paths};
 use super::output::Shown;
+use super::recovery_plan::{self, WithPlan};
 
 /// `takeover`
 #[derive(Debug, Args)]
-#[command(after_help = "`safelight recover` does this by itself where it is clear which studio is gone.")]
+#[command(
+    after_help = "Takes over the set-up, then shows the plan for the studio's folders and asks before it goes on.\n\
+                        `safelight recover` does the same on a new computer."
+)]
 pub struct TakeoverArgs {
     /// The studio, by name or id [default: the one that does not answer]
     studio: Option<String>,
@@ -21,13 +25,26 @@ pub struct TakeoverArgs {
     stolen: bool,
     #[command(flatten)]
     time: TimeArgs,
+    /// Carry out the plan without asking: restore its folders, and give it up if it does not answer
+    #[arg(long)]
+    yes: bool,
 }
 
 pub fn takeover(
-    TakeoverArgs { studio, stolen, time }: TakeoverArgs,
+    TakeoverArgs { studio, stolen, time, yes }: TakeoverArgs,
     global: &GlobalArgs,
 ) -> Result<Shown, Failure> {
-    global.ask(Takeover { studio, stolen, as_of: time.as_of }, page)
+    let taken = global.perform(Takeover { studio: studio.clone(), stolen, as_of: time.as_of }.into());
+    let has_plan = taken
+        .as_ref()
+        .err()
+        .is_none_or(|failure| ["no-set-up", "which-studio"].contains(&failure.code.as_str()));
+    let agreed =
+        if has_plan && (yes || global.asks()) { recovery_plan::agree(global, studio, yes)? } else { None };
+    let Some(waiting) = agreed else { return Ok(Shown::new(taken?, page)) };
+    let mut outcome = taken.unwrap_or_else(|_| Outcome::done(serde_json::json!({})));
+    recovery_plan::add_outcome(&mut outcome, global.perform(waiting.into())?);
+    Ok(Shown::new(outcome, |done: &WithPlan| recovery_plan::page(&done.plan)))
 }
 
 pub(super) fn page(document: &TakeoverDoc) -> String {

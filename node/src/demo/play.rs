@@ -13,6 +13,7 @@ use safelight_commands::nodes::NodesDoc;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::NodeState;
 use safelight_commands::recover::RecoverDoc;
+use safelight_commands::recovery_plan::document::RecoveryDoc;
 use safelight_common::Failure;
 use safelight_library::shoots::ShootDoc;
 use serde::de::DeserializeOwned;
@@ -65,7 +66,7 @@ pub fn play(stage: &mut Stage, script: &mut Script, given: Option<PathBuf>) -> R
     script.step("destroy the studio: its computer, its home, both drives", || {
         stage.destroy("studio", &["studio", "studio-ssd", "studio-hdd"])
     })?;
-    let name = "recover on a new computer, from the phrase and the two surviving places";
+    let name = "recover on a new computer with the phrase, until the library is safe again";
     let recovered = script.step(name, || recover(stage, &vaults, long))?;
     script.step("compare every byte with the card", || same(stage, &card, &recovered))?;
     script.document.identical = true;
@@ -155,10 +156,26 @@ pub fn recover(stage: &mut Stage, vaults: &[String], limit: Duration) -> Result<
     args.extend(["--phrase-file".into(), stage.place("phrase.txt").into()]);
     args.extend(["--to".into(), stage.place("back").into()]);
     args.extend(volume(stage, "new-ssd", "ssd")?);
-    let recovered: RecoverDoc = read(stage.watch("studio-2", &args, limit)?)?;
+    args.extend(volume(stage, "new-hdd", "hdd")?);
+    args.push("--yes".into());
+    let document = stage.watch("studio-2", &args, limit)?;
+    let plan: RecoveryDoc = read(document["plan"].clone())?;
+    let recovered: RecoverDoc = read(document)?;
     let failed = &recovered.restored.files_failed;
-    let Some(first) = failed.first() else { return Ok(recovered) };
-    Err(Failure::new(format!("{} files did not come back; the first: {}", failed.len(), first.error)))
+    if let Some(first) = failed.first() {
+        return Err(Failure::new(format!(
+            "{} files did not come back; the first: {}",
+            failed.len(),
+            first.error
+        )));
+    }
+    if !plan.verdict.is_safe() {
+        return Err(Failure::new(format!(
+            "the library is not safe again: {}",
+            plan.next.unwrap_or_default()
+        )));
+    }
+    Ok(recovered)
 }
 
 fn same(stage: &Stage, card: &Path, recovered: &RecoverDoc) -> Result<(), Failure> {

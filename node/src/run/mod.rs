@@ -34,6 +34,17 @@ pub async fn serve(
     name: Option<Endpoint>,
     dashboard: Option<Loopback>,
 ) -> Result<Outcome, Failure> {
+    serve_until(home, listen, name, dashboard, &CancellationToken::new()).await
+}
+
+/// The same, and also stops when `done` is cancelled.
+pub async fn serve_until(
+    home: &Home,
+    listen: Option<Vec<SocketAddr>>,
+    name: Option<Endpoint>,
+    dashboard: Option<Loopback>,
+    done: &CancellationToken,
+) -> Result<Outcome, Failure> {
     let refused = |error: std::io::Error| Failure::caused(error, |reason| NodeError::System { reason });
     let mut signals = StopSignals::new().map_err(refused)?;
     let server = bind(dashboard).await?;
@@ -64,6 +75,7 @@ pub async fn serve(
         served = &mut serving => served.map_err(|error| Failure::caused(error, |reason| RunError::Api { reason })),
         end = running.ends() => Err(reason(end, running.app.engine().has_reading_key())),
         () = signals.next() => Ok(()),
+        () = done.cancelled() => Ok(()),
     };
     stop.cancel();
     jobs.close();

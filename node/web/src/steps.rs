@@ -42,7 +42,8 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         }
         Buckets | CheckBucket | GrowBucket { .. } => ("See your buckets", "/places"),
         AddBucket | TakeBucket { .. } => ("Add the bucket", "/places/bucket"),
-        Guests => ("Room for others", "/places/guests"),
+        Replace { .. } => ("See the recovery plan", "/recover"),
+        Guests | HostGuest { .. } => ("Room for others", "/places/guests"),
         AcceptFewerCopies { .. } => ("Make room", "/settings/room"),
         Doctor => ("Check the connections", "/places#connections"),
         Invite | InviteStudio | CallNode => ("Add a place", "/places/add"),

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use safelight_common::units::plain;
 use safelight_common::{
-    Explain, Failure, NodeError, Notice, Outcome, PhraseText, Reporter, Step, blocking, notice,
+    Explain, Failure, NodeError, Notice, Outcome, PhraseText, Reporter, Step, blocking, notice, telemetry,
 };
 use safelight_core::event::Event;
 use safelight_drive::folder::marker::Marker;
@@ -64,10 +64,12 @@ impl Action for GuestAdd {
         let known =
             Vec::from_iter(guests.values().flatten().chain([&app.engine]).map(|engine| engine.library_id));
         let (home, told) = (app.hosting.home_of(&self.guest), reporter.clone());
+        let listen = app.hosting.next_addresses();
+        telemetry::withhold_details();
         // The compiler cannot show that the async closures of joining are `Send`, so they stay on one thread.
         let joined = blocking(move || {
             Handle::current().block_on(async {
-                let joining = Joining::begin(home, plan, self.code.as_str().trim(), &told).await?;
+                let joining = Joining::begin_at(listen, home, plan, self.code.as_str().trim(), &told).await?;
                 match joining.invited() {
                     (library, Role::Vault) if !known.contains(&library) => joining.finish(&told).await,
                     _ => Err(GuestError::NotAGuest.into()),
@@ -76,6 +78,8 @@ impl Action for GuestAdd {
         })
         .await?;
         app.hosting.refresh().await;
+        // The set-up lists the guests.
+        app.engine.store.settings_changed().raise();
         let is_shared = node_of(app, &self.guest)?
             .core
             .ask(move |node| {
@@ -83,9 +87,11 @@ impl Action for GuestAdd {
             })
             .await?;
         if is_shared {
-            reporter.notice(
-                "Their library has a place of that name already, so this computer counts as standing there.",
-            );
+            reporter.notice(notice!(
+                "Their library has a place of that name already, so this computer counts as standing there. If it is in another \
+                 building, ask them to say so: {}",
+                Step::Moved { node: self.name }.there()
+            ));
         }
         Ok(Outcome::done(joined))
     }
@@ -145,7 +151,12 @@ fn node_of(app: &App, guest: &str) -> Result<Arc<Engine>, Failure> {
 }
 
 async fn set_limit(node: &Arc<Engine>, bytes: u64) -> Result<(), Failure> {
-    let volume = node.volumes.open().into_iter().next().ok_or(GuestError::GuestDriveAway)?;
+    let volume = node
+        .volumes
+        .open()
+        .into_iter()
+        .find(|volume| volume.marker().carried_to.is_none())
+        .ok_or(GuestError::GuestDriveAway)?;
     blocking(move || Marker::set_terms(volume.dir(), None, Some(bytes)).map(|()| volume.set_capacity(bytes)))
         .await
         .map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
@@ -166,6 +177,7 @@ async fn remove(app: &App, guest: String, reporter: &Reporter) -> Result<(), Fai
         .remove(&found.name)
         .await
         .map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
+    app.engine.store.settings_changed().raise();
     if let Some(advice) = advice {
         reporter.notice(advice);
     }

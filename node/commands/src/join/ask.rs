@@ -1,5 +1,6 @@
 //! Asking a member to be let in, over a network of this command's own.
 
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -87,6 +88,15 @@ pub(super) async fn network(
     library: LibraryId,
     mdns: bool,
 ) -> Result<(NetHandle, Receiver<NetEvent>), Failure> {
+    network_at(everywhere(), secret, library, mdns).await
+}
+
+pub(super) async fn network_at(
+    listen: Vec<SocketAddr>,
+    secret: [u8; 32],
+    library: LibraryId,
+    mdns: bool,
+) -> Result<(NetHandle, Receiver<NetEvent>), Failure> {
     let config = |listen| NetConfig {
         secret,
         listen,
@@ -96,8 +106,8 @@ pub(super) async fn network(
         asks_router: false,
         pings_seldom: false,
     };
-    // On the usual port, so that it can be called. Another node may have it on this machine.
-    let started = match Net::start(config(everywhere())).await {
+    // On a known port, so that it can be called. Another node may have it on this machine.
+    let started = match Net::start(config(listen)).await {
         Err(NetError::Listen(_)) => Net::start(config(vec![([0, 0, 0, 0], 0).into()])).await,
         started => started,
     };

@@ -4,6 +4,7 @@ pub(crate) mod ask;
 mod error;
 mod short;
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use safelight_common::{Failure, Reporter, Step, blocking, wall_millis};
 use safelight_engine::provision::folders::{Reusable, check};
 use safelight_engine::provision::make::{Keys, NodePlan, make};
 use safelight_engine::provision::{MemberDoc, key, node_id};
-use safelight_net::{Channel, NetEvent, NetHandle};
+use safelight_net::{Channel, NetEvent, NetHandle, everywhere};
 use safelight_proto::id::LibraryId;
 use safelight_proto::invite::{Invite, ShortCode};
 use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof};
@@ -26,7 +27,7 @@ use tokio::runtime::Handle;
 use tokio::sync::mpsc::Receiver;
 use tokio_util::task::AbortOnDropHandle;
 
-use self::ask::{checked, converse, network, usable, welcomed};
+use self::ask::{checked, converse, network, network_at, usable, welcomed};
 use self::error::{refused, unexpected};
 use self::short::{Code, UNKNOWN_LIBRARY, which_library};
 
@@ -89,9 +90,23 @@ impl Joining {
         code: &str,
         reporter: &Reporter,
     ) -> Result<Self, Failure> {
+        Self::begin_at(everywhere(), home, plan, code, reporter).await
+    }
+
+    /// The same for a node that will `listen` elsewhere than on the usual port.
+    pub(crate) async fn begin_at(
+        listen: Vec<SocketAddr>,
+        home: PathBuf,
+        plan: NodePlan,
+        code: &str,
+        reporter: &Reporter,
+    ) -> Result<Self, Failure> {
         let code = Code::read(code)?;
         let secret = key::joining_key(&home, &code.secret())?;
-        let (net, _events) = network(secret, UNKNOWN_LIBRARY, false).await?;
+        // A node that listens on loopback alone cannot call other computers.
+        let listen =
+            if listen.iter().all(|address| address.ip().is_loopback()) { everywhere() } else { listen };
+        let (net, _events) = network_at(listen, secret, UNKNOWN_LIBRARY, false).await?;
         let invite = code.open(&net, reporter).await?;
         // Without a key no attempt has come so far as to make a volume.
         check(&home, &plan, &Reusable::Joined(invite.library))?;

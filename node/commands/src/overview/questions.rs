@@ -147,9 +147,44 @@ pub(crate) fn warnings(node: &Node, verdict: Verdict) -> Vec<Notice> {
     }
     if verdict >= Verdict::AtRisk {
         warnings.extend(expected_laptops(node));
+        warnings.extend(namesakes(node).into_iter().map(|vault| ask_about_namesake(node, vault)));
     }
     warnings.extend(sighted_drives(node, verdict));
     warnings
+}
+
+/// The vaults that keep the library at one place, and may only have given their own place the same name. None of them has been
+/// seen on another member's network.
+pub(crate) fn namesakes(node: &Node) -> Vec<NodeId> {
+    let manifest = node.manifest();
+    let has_met =
+        |id: &NodeId| {
+            let mut records =
+                manifest.members().iter().filter_map(|(other, _)| Some((other, manifest.node(other)?)));
+            records.any(|(other, info)| {
+                if other == id { !info.neighbours.is_empty() } else { info.neighbours.contains_key(id) }
+            })
+        };
+    let vaults =
+        manifest.members().iter().filter(|(_, member)| member.role == Role::Vault).map(|(id, _)| *id);
+    let is_in_question =
+        |id: &NodeId| node.counts(id) && !has_met(id) && !manifest.members().is_the_authoritys(id);
+    if node.can_read() && node.sites().len() == 1 {
+        vaults.filter(is_in_question).collect()
+    } else {
+        Vec::new()
+    }
+}
+
+fn ask_about_namesake(node: &Node, vault: NodeId) -> Notice {
+    let site = node.manifest().stands_at(&vault).map(|site| site.to_string()).unwrap_or_default();
+    notice!(
+        "same-place-name",
+        "{} calls its place {}, like yours, so it does not count as an off-site backup. If it is in another building, say so: {}",
+        public(&node.name_of(&vault)),
+        public(&site),
+        Step::Moved { node: argument(node, &vault) }
+    )
 }
 
 /// Explains why a laptop counts at a place where it has not been seen.

@@ -38,6 +38,9 @@ pub struct PlanDoc {
     /// The chance that any shoot is lost within a year.
     #[serde(default)]
     pub risk: PlanRiskDoc,
+    /// What the owner has to see to, beyond the pieces.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub to_do: Vec<Notice>,
 }
 
 /// One volume that a plan is about.

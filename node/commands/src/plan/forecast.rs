@@ -40,6 +40,7 @@ pub fn plan(
     let safe = shoots.iter().all(|shoot| shoot.after.is_safe());
     PlanDoc {
         event: event.to_owned(),
+        to_do: Vec::new(),
         volumes: about.map(|view| volume(node, view)).collect(),
         before: worst(|shoot| shoot.before),
         after: worst(|shoot| shoot.after),

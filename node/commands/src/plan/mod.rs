@@ -29,6 +29,7 @@ use self::document::PlanDoc;
 use crate::action::Action;
 use crate::app::App;
 use crate::overview::links::Speeds;
+use crate::retire::buckets_left;
 use crate::volume::add::parse_volume;
 use crate::volumes::volumes_named;
 
@@ -73,7 +74,10 @@ impl Action for Plan {
                 }
             };
             let names = &worker.names;
-            Ok::<_, Failure>(forecast::plan(node, names, &speeds, &originals, word, &what))
+            let leavers = BTreeSet::from_iter(what.leaving.iter().filter_map(|volume| node.manifest().host_of(volume)));
+            let is_computer = matches!(&event, Supposed::Retire(Target::One(name)) if !nodes_named(node, &name.text).is_empty());
+            let to_do = leavers.into_iter().filter(|_| is_computer).flat_map(|id| buckets_left(node, id)).collect();
+            Ok::<_, Failure>(PlanDoc { to_do, ..forecast::plan(node, names, &speeds, &originals, word, &what) })
         });
         Ok(Outcome::done(answer.await??))
     }

@@ -5,8 +5,12 @@ use std::time::{Duration, Instant};
 
 use safelight_common::{Failure, Progress, Reporter};
 use safelight_engine::Engine;
+use safelight_engine::workers::drives::strays::Strays;
 use safelight_engine::workers::drives::{check_drives, origin};
 use safelight_engine::workers::intake::take_in_shards;
+use safelight_library::Library;
+use safelight_library::salvage::adopt::adopt_unknown_rolls;
+use safelight_library::salvage::strays;
 
 /// A drive that is still undecided after this is taken up later, by the running node.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -29,6 +33,16 @@ pub(super) async fn take_up(engine: &Arc<Engine>, reporter: &Reporter) -> Result
 pub(super) async fn read(engine: &Arc<Engine>, reporter: &Reporter) -> Result<(), Failure> {
     for volume in engine.volumes.open() {
         take_in_shards(engine, volume.id(), reporter).await?;
+    }
+    Ok(())
+}
+
+/// Takes the work that only these drives have into the library.
+pub(super) async fn adopt_their_work(library: &Library, reporter: &Reporter) -> Result<(), Failure> {
+    let engine = &library.engine;
+    if engine.volumes.open().iter().any(|volume| Strays::on(engine, volume.id()).may_hold_work()) {
+        strays::search(library).await;
+        adopt_unknown_rolls(library, reporter).await?;
     }
     Ok(())
 }

@@ -2,8 +2,10 @@
 
 use std::sync::Arc;
 
-use safelight_common::blocking;
+use safelight_common::notice::public;
+use safelight_common::{Failure, Reporter, Step, blocking, notice};
 use safelight_engine::Engine;
+use safelight_engine::resolve::nodes_named;
 use safelight_library::journal::PREDECESSORS;
 use safelight_proto::id::NodeId;
 
@@ -29,4 +31,34 @@ pub fn former_studios(engine: &Engine) -> Vec<String> {
         true => engine.store.document(SILENT),
         false => replaced.into_iter().map(|id| NodeId(id).to_string()).collect(),
     }
+}
+
+/// Says how to give up each computer that does not answer.
+pub(super) async fn advise_on_silent(
+    engine: &Engine,
+    silent: &[NodeDoc],
+    stolen: bool,
+    reporter: &Reporter,
+) -> Result<(), Failure> {
+    for node in silent {
+        let (id, name) = (node.id.chars().take(8).collect(), node.name.clone());
+        let has_namesake = engine.core.ask(move |core| nodes_named(core, &name).len() > 1).await?;
+        let (fate, step) = match stolen && node.role == "studio" {
+            true => ("the stolen one", Step::RemoveStolen { id }),
+            false => {
+                ("gone for good", Step::LostNode { node: if has_namesake { id } else { node.name.clone() } })
+            }
+        };
+        reporter.notice(
+            notice!(
+                "{} at {} does not answer. If it is {}, run next: {}",
+                public(&node.name),
+                public(&node.site),
+                public(&fate),
+                step
+            )
+            .coded(super::notes::SILENT),
+        );
+    }
+    Ok(())
 }

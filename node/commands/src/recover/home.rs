@@ -5,7 +5,7 @@ use std::path::Path;
 use safelight_common::{Failure, Reporter, Step, blocking, notice, random};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::provision::folders::{Reusable, check};
-use safelight_engine::provision::make::{Keys, NodePlan, make};
+use safelight_engine::provision::make::{Keys, NodePlan, add_volumes, make};
 use safelight_proto::record::Record;
 use safelight_store::Store;
 use safelight_store::home::{Home, HomeLock};
@@ -36,7 +36,7 @@ impl NewHome {
             if let Some(identity) =
                 recovered.await.filter(|it| it.library == phrase.library() && it.name == plan.name)
             {
-                reporter.notice(notice!("Going on with the earlier recovery, and with the drives that it was given. Add others afterwards: `{}`", Step::AddVolume));
+                reporter.notice("Going on with the earlier recovery.");
                 let plan = NodePlan { site: identity.site.clone(), ..plan };
                 return Ok(Self { secret: identity.secret, plan, earlier: Some((home, lock)) });
             }
@@ -56,8 +56,9 @@ impl NewHome {
     ) -> Result<(Home, HomeLock), Failure> {
         if let Some((home, lock)) = self.earlier {
             let database = home.database();
+            let store = blocking(move || Store::open(&database)).await?;
+            add_volumes(&store, &self.plan.volumes, phrase.library()).await?;
             blocking(move || {
-                let store = Store::open(&database)?;
                 let others = store.hints()?.into_iter().filter(|hint| !hints.contains(hint));
                 store.set_hints(&Vec::from_iter(hints.iter().cloned().chain(others)))
             })

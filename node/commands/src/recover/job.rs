@@ -10,9 +10,8 @@ use safelight_common::units::{about, bytes, counted, plain};
 use safelight_common::{
     DEFAULT_TIMEOUT, Failure, Notice, Report, Reporter, Reports, Step, blocking, notice, wall_millis,
 };
-use safelight_core::node::Node;
 use safelight_engine::Engine;
-use safelight_engine::fetch::roll_sources;
+use safelight_library::checkout::origins::note_plain_copy;
 use safelight_library::folders::everything::{RestoreEverything, restore_everything};
 use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::{Restore, restore_files};
@@ -25,6 +24,7 @@ use serde::{Deserialize, Serialize};
 use super::remainder;
 use crate::action::Action;
 use crate::app::App;
+use crate::takeover::survey::{ASSUMED_BYTES_PER_SECOND, download_bytes};
 use crate::takeover::{Takeover, TakeoverDoc};
 
 const KEY: &str = "recovery-job";
@@ -35,8 +35,6 @@ const UNSAVED_ANSWERS_MS: u64 = 15 * 60_000;
 /// A job whose folder is not there is dropped when it is this old.
 const AWAITED_FOR_MS: u64 = 90 * 86_400_000;
 const LOOK: Duration = Duration::from_secs(1);
-/// Nothing is measured before the first download, so the time is told for a line of 100 Mbit/s.
-const USUAL_BYTES_PER_SECOND: u64 = 12_500_000;
 pub(crate) const LOOKING: &str = "looking at what is there";
 pub(crate) const WAITS_FOR_FOLDER: &str = "it waits for that folder. Plug in its drive";
 
@@ -86,6 +84,10 @@ impl Request {
         }
         announce(engine, disk, reporter).await?;
         if matches!(self, Self::Shoots { .. }) {
+            let copy = self.folder();
+            if let Err(failure) = with_store(engine, move |store| note_plain_copy(store, &copy)).await {
+                tracing::warn!(%failure, "the folder of the plain copy is not written down");
+            }
             reporter.notice(notice!(
                 "This makes a plain copy, shoot by shoot, and edits in it are not backed up. For your folders and catalogs \
                  as they were, choose another, empty folder afterwards with `{}`, and fill it with `{}`.",
@@ -135,7 +137,7 @@ pub(crate) async fn forget_result(engine: &Engine) {
 async fn announce(engine: &Arc<Engine>, disk: Option<Space>, reporter: &Reporter) -> Result<(), Failure> {
     let size: u64 = list_shoots(engine).await?.iter().map(ShootView::bytes).sum();
     let download = engine.core.ask(download_bytes).await?;
-    let time = about(Duration::from_secs(download / USUAL_BYTES_PER_SECOND));
+    let time = about(Duration::from_secs(download / ASSUMED_BYTES_PER_SECOND));
     let cost = match download {
         0 => "Nothing has to be downloaded from other places".into(),
         _ => format!("Up to {} have to be downloaded, which takes {time} at 100 Mbit/s", bytes(download)),
@@ -147,21 +149,6 @@ async fn announce(engine: &Arc<Engine>, disk: Option<Space>, reporter: &Reporter
             .notice("Unless some of them are there already, they may not all fit. The newest come first.");
     }
     Ok(())
-}
-
-/// The bytes that come from other places when every roll is read once.
-fn download_bytes(node: &Node) -> u64 {
-    let live = node.manifest().rolls().filter(|(roll, _)| !node.is_dead(&roll.roll));
-    let far = live.filter_map(|(roll, _)| {
-        let known = roll_sources(node, &roll.roll)?;
-        let (coding, chosen) =
-            known.choose(|source| source.within_reach).or_else(|| known.choose(|_| true))?;
-        coding
-            .geometry
-            .shard_len()
-            .checked_mul(chosen.iter().filter(|source| source.distance.is_far()).count() as u64)
-    });
-    far.fold(0, u64::saturating_add)
 }
 
 impl Job {
@@ -198,7 +185,7 @@ impl Job {
     }
 
     fn show(&self, app: &App, state: &str) {
-        show(app, &self.request.folder(), state);
+        app.recovery.lock().show(&self.request.folder(), state, None);
     }
 
     fn result(&self, done: Result<&RestoreDoc, &Failure>) -> Notice {
@@ -234,17 +221,6 @@ pub(crate) fn unattended(begun_ms: u64) -> (Reporter, Reports) {
     (reporter.outlasting_outages(begun_ms.saturating_sub(UNSAVED_ANSWERS_MS)), reports)
 }
 
-/// Has `status` tell how far such a job is.
-pub(crate) fn show(app: &App, folder: &Path, state: &str) {
-    let folder = plain(&folder.display().to_string());
-    *app.recovery.lock() = Some(notice!(
-        "recovery-goes-on",
-        "The recovery into {} goes on by itself: {}",
-        folder,
-        state.to_owned()
-    ));
-}
-
 /// Returns the task that goes on with a job which was interrupted.
 pub(crate) fn resume(app: &Arc<App>) -> Option<impl Future<Output = ()> + use<>> {
     let (job, app) = (Job::of(&app.engine)?, Arc::clone(app));
@@ -265,7 +241,7 @@ pub(crate) fn resume(app: &Arc<App>) -> Option<impl Future<Output = ()> + use<>>
             job.show(&app, WAITS_FOR_FOLDER);
             tokio::time::sleep(5 * LOOK).await;
         }
-        *app.recovery.lock() = None;
+        app.recovery.lock().end(&job.request.folder(), None);
     })
 }
 
@@ -283,8 +259,12 @@ async fn take_over(app: &Arc<App>, stolen: bool) {
 
 /// For `status`: how a job that went on by itself stands or has ended, and what is left to do.
 pub(crate) fn warnings(app: &App) -> Vec<Notice> {
-    if let Some(going_on) = app.recovery.lock().clone() {
-        return vec![going_on];
+    let (going_on, steps) = {
+        let state = app.recovery.lock();
+        (state.of_folders(), state.steps.clone())
+    };
+    if !going_on.is_empty() {
+        return [going_on, steps].concat();
     }
     let result: Option<(u64, serde_json::Value, Notice)> = app.engine.store.document(RESULT);
     let recent = result.filter(|(at_ms, ..)| wall_millis().abs_diff(*at_ms) < TOLD_FOR_MS).map(
@@ -293,5 +273,5 @@ pub(crate) fn warnings(app: &App) -> Vec<Notice> {
             text
         },
     );
-    recent.into_iter().chain(remainder::warning(&app.engine.store)).collect()
+    recent.into_iter().chain(remainder::warning(&app.engine.store)).chain(steps).collect()
 }

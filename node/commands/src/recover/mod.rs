@@ -11,7 +11,7 @@ mod remainder;
 mod survivor;
 mod theft;
 
-use self::former::note_silent_studios;
+use self::former::{advise_on_silent, note_silent_studios};
 use crate::accounts::People;
 use crate::alerts::event::Marker;
 use crate::alerts::notifier::Notifier;
@@ -22,7 +22,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::notice::public;
 use safelight_common::units::rfc3339;
 use safelight_common::{Failure, NodeError, Progress, Reporter, Step, blocking, notice};
 use safelight_core::event::Event;
@@ -33,7 +32,6 @@ use safelight_engine::provision::folders::check_target;
 use safelight_engine::provision::init::studio_records;
 use safelight_engine::provision::make::NodePlan;
 use safelight_engine::provision::node_id;
-use safelight_engine::resolve::nodes_named;
 use safelight_engine::startup::{Loaded, Running, StartError};
 use safelight_engine::tending::{BucketNodes, Tending};
 use safelight_library::naming::template::Template;
@@ -53,10 +51,10 @@ use self::bucket::Opened;
 use self::error::RecoverError;
 use self::home::NewHome;
 use self::job::Request;
-pub(crate) use self::remainder::is_recovered;
+pub(crate) use self::remainder::{is_recent, is_recovered};
 use self::survivor::{knock, survivors};
 pub use self::theft::much_deleted;
-use self::theft::{before_the_theft, bring_back, for_the_rest};
+use self::theft::{Readmission, before_the_theft, for_the_rest, has_heard_all_vaults};
 use crate::overview::buckets;
 use crate::overview::local::Local;
 use crate::overview::nodes::{NodeDoc, NodeState, nodes};
@@ -91,6 +89,9 @@ const CATALOGS: Duration = Duration::from_secs(10);
 /// Members that can be reached are reached within this time of the first.
 const GATHER: Duration = Duration::from_secs(5);
 
+/// Only a drive that hangs keeps a task for this long.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(60);
+
 /// Options of a recovery.
 pub struct Recovery {
     /// The folder that becomes the home.
@@ -107,6 +108,8 @@ pub struct Recovery {
     pub name_template: Option<Template>,
     /// The old studio was stolen, so its secrets are not taken over.
     pub stolen: bool,
+    /// The recovery plan is shown next, so no advice is given on the computers that do not answer.
+    pub has_plan: bool,
 }
 
 /// What came of it.
@@ -115,19 +118,32 @@ pub struct Recovered {
     pub document: RecoverDoc,
     /// Whether every file that was asked for came back.
     pub complete: bool,
+    /// True if all members that were named are on this computer.
+    pub is_rehearsal: bool,
 }
 
 /// Makes this machine a studio of the library of `phrase`, takes in what the survivors know, and brings the files back
-/// when asked to.
-pub async fn recover(
+/// when asked to. Blocks.
+///
+/// The node runs on a runtime of its own. Transfers outlive a node's stop, and hold its database open until their runtime ends.
+pub fn recover(
     recovery: Recovery,
     phrase: &RecoveryPhrase,
     reporter: &Reporter,
 ) -> Result<Recovered, Failure> {
-    let Recovery { home, plan, peers, buckets, to, name_template, stolen } = recovery;
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
+    let recovered = runtime.block_on(Box::pin(run(recovery, phrase, reporter)));
+    runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
+    recovered
+}
+
+async fn run(recovery: Recovery, phrase: &RecoveryPhrase, reporter: &Reporter) -> Result<Recovered, Failure> {
+    let Recovery { home, plan, peers, buckets, to, name_template, stolen, has_plan } = recovery;
     let new = NewHome::find(&home, plan, phrase, reporter).await?;
     let request = to.map(|to| request(to, name_template, stolen)).transpose()?;
     let reads_all_records = buckets.iter().any(|bucket| bucket.as_of.is_none());
+    let goes_back = buckets.iter().any(|bucket| bucket.as_of.is_some());
     let me = node_id(&new.secret);
     let mut records = studio_records(phrase, me, &new.plan.site);
     let peers = if !buckets.is_empty() && peers.is_empty() {
@@ -163,8 +179,19 @@ pub async fn recover(
             .core
             .settle(Event::Told(records.into_iter().map(|record| record.bytes.to_vec()).collect()))
             .await?;
-        let met = gather(&running.engine, &tending, &way, phrase, stolen, reporter).await?;
-        let restored = restore_and_tell(&running.engine, &way, met, request, stolen, reporter).await?;
+        let mut readmission = Readmission::new(&running.engine, phrase, stolen);
+        let met = gather(&running.engine, &tending, &way, &mut readmission, stolen, reporter).await?;
+        // A thief may have written to the drives, and a recovery to an earlier time leaves later work out on purpose.
+        if !stolen && !goes_back {
+            drives::adopt_their_work(&opened, reporter).await?;
+        }
+        let restored = tokio::select! {
+            restored = restore_and_tell(&running.engine, &way, met, request, reporter) => restored?,
+            failure = readmission.continue_in_background(reporter) => return Err(failure),
+        };
+        if !has_plan {
+            advise_on_silent(&running.engine, &restored.2, stolen, reporter).await?;
+        }
         strays::tell(&opened, reporter).await;
         note_silent_studios(&running.engine, &restored.2).await;
         Ok::<_, Failure>((restored, take_over(&opened, &made, stolen, reporter).await))
@@ -177,7 +204,11 @@ pub async fn recover(
         reporter.notice(before_the_theft());
     }
     let (library, node) = (phrase.library().to_string(), me.to_string());
-    Ok(Recovered { document: RecoverDoc { restored, library, node, silent, as_of, takeover }, complete })
+    Ok(Recovered {
+        document: RecoverDoc { restored, library, node, silent, as_of, takeover },
+        complete,
+        is_rehearsal,
+    })
 }
 
 fn request(to: PathBuf, name_template: Option<Template>, stolen: bool) -> Result<Request, Failure> {
@@ -234,7 +265,7 @@ async fn gather(
     engine: &Arc<Engine>,
     tending: &Tending,
     way: &WayIn,
-    phrase: &RecoveryPhrase,
+    readmission: &mut Readmission<'_>,
     stolen: bool,
     reporter: &Reporter,
 ) -> Result<Instant, Failure> {
@@ -243,7 +274,9 @@ async fn gather(
         peers.push(opened.connect(engine, tending, (!stolen).then_some(met + GATHER), reporter).await?);
     }
     hear(engine, &peers, reporter).await?;
-    let were_shut_out = bring_back(engine, phrase, stolen, reporter).await?;
+    // A vault may be the only one that knows of its own removal.
+    engine.core.until(GATHER, has_heard_all_vaults).await?;
+    let were_shut_out = readmission.run(reporter).await?;
     if were_shut_out {
         // They are known again, and have things to tell.
         hear(engine, &peers, reporter).await?;
@@ -270,7 +303,6 @@ async fn restore_and_tell(
     way: &WayIn,
     met: Instant,
     request: Option<Request>,
-    stolen: bool,
     reporter: &Reporter,
 ) -> Result<Gathered, Failure> {
     if engine.core.ask(|node| node.missing_catalogs()).await? > 0 {
@@ -302,26 +334,6 @@ async fn restore_and_tell(
     for bucket in buckets::all(engine).await?.into_iter().filter(|bucket| !bucket.tender_answers) {
         silent.retain(|node| node.id != bucket.node);
         bucket.trouble().inspect(|trouble| reporter.notice(trouble));
-    }
-    for node in &silent {
-        let (id, name) = (node.id.chars().take(8).collect(), node.name.clone());
-        let has_namesake = engine.core.ask(move |core| nodes_named(core, &name).len() > 1).await?;
-        let (fate, step) = match stolen && node.role == "studio" {
-            true => ("the stolen one", Step::RemoveStolen { id }),
-            false => {
-                ("gone for good", Step::LostNode { node: if has_namesake { id } else { node.name.clone() } })
-            }
-        };
-        reporter.notice(
-            notice!(
-                "{} at {} does not answer. If it is {}, run next: {}",
-                public(&node.name),
-                public(&node.site),
-                public(&fate),
-                step
-            )
-            .coded(notes::SILENT),
-        );
     }
     Ok((restored, complete && way.buckets.iter().all(|opened| opened.is_complete), silent, as_of))
 }

@@ -33,11 +33,17 @@ pub(crate) fn is_recovered(store: &Store) -> bool {
     store.document::<Option<LastRecovery>>(KEY).is_some()
 }
 
+/// Whether a recovery has made this home within the last month.
+pub(crate) fn is_recent(store: &Store) -> bool {
+    store
+        .document::<Option<LastRecovery>>(KEY)
+        .is_some_and(|last| wall_millis().abs_diff(last.at_ms) < TOLD_FOR_MS)
+}
+
 /// For `status`, in the month after a recovery.
 pub(crate) fn warning(store: &Store) -> Option<Notice> {
     let last = store.document::<Option<LastRecovery>>(KEY)?;
-    let is_recent = wall_millis().abs_diff(last.at_ms) < TOLD_FOR_MS;
-    (is_recent && !last.is_finished && TakeoverDoc::last(store).is_none()).then(|| {
+    (is_recent(store) && !last.is_finished && TakeoverDoc::last(store).is_none()).then(|| {
         notice!(
             "recovery-interrupted",
             "The recovery was interrupted, so the folders of your old studio are not backed up here yet. \

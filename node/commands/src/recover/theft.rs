@@ -1,5 +1,6 @@
 //! What a thief at a studio may have done, and what a recovery does about it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -12,7 +13,7 @@ use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::Engine;
 use safelight_proto::id::{NodeId, RollId};
 use safelight_proto::record::{Admit, Body};
-use safelight_proto::vocabulary::Role;
+use safelight_proto::vocabulary::{Role, Site};
 
 use super::{GATHER, LOOK};
 use crate::trash::moved::moved;
@@ -69,22 +70,59 @@ pub(super) fn for_the_rest(deleted: Option<u64>) -> Notice {
     )
 }
 
+pub(super) fn has_heard_all_vaults(node: &Node) -> bool {
+    let is_vault =
+        |id: &NodeId| node.manifest().members().get(id).is_some_and(|member| member.role == Role::Vault);
+    let is_bucket = |id: &NodeId| node.computer_of(*id) != *id;
+    node.has_synced_with_all() && !node.silent().any(|id| is_vault(&id) && !is_bucket(&id))
+}
+
 /// Lets in again the vaults that studios had removed, by the authority's word, if a thief may have removed them or photos may lie
-/// there alone. Whether it did.
-pub(super) async fn bring_back(
+/// there alone.
+pub(super) struct Readmission<'a> {
+    engine: &'a Arc<Engine>,
+    phrase: &'a RecoveryPhrase,
+    stolen: bool,
+    decided: BTreeSet<NodeId>,
+}
+
+impl<'a> Readmission<'a> {
+    pub(super) fn new(engine: &'a Arc<Engine>, phrase: &'a RecoveryPhrase, stolen: bool) -> Self {
+        Self { engine, phrase, stolen, decided: BTreeSet::new() }
+    }
+
+    /// Decides on the removals that are new since the last run. Returns whether it let any vault in.
+    pub(super) async fn run(&mut self, reporter: &Reporter) -> Result<bool, Failure> {
+        let removed = self.engine.core.ask(|node| {
+            let members = node.manifest().members();
+            let by_studio =
+                |node: &&NodeId| members.removed_by(node).is_some_and(|by| !members.is_authority(&by));
+            let removed = members.removed().filter(by_studio);
+            removed.filter_map(|node| Some((*node, members.ever(node)?.site.clone()))).collect::<Vec<_>>()
+        });
+        let mut removed = removed.await?;
+        removed.retain(|(node, _)| self.decided.insert(*node));
+        bring_back(self.engine, self.phrase, removed, self.stolen, reporter).await
+    }
+
+    /// A removal can become known at any time, when a computer that was off connects. Returns only if the node fails.
+    pub(super) async fn continue_in_background(&mut self, reporter: &Reporter) -> Failure {
+        loop {
+            tokio::time::sleep(5 * LOOK).await;
+            if let Err(failure) = self.run(reporter).await {
+                return failure;
+            }
+        }
+    }
+}
+
+async fn bring_back(
     engine: &Arc<Engine>,
     phrase: &RecoveryPhrase,
+    removed: Vec<(NodeId, Site)>,
     stolen: bool,
     reporter: &Reporter,
 ) -> Result<bool, Failure> {
-    let removed = engine.core.ask(|node| {
-        let members = node.manifest().members();
-        let by_studio =
-            |node: &&NodeId| members.removed_by(node).is_some_and(|by| !members.is_authority(&by));
-        let removed = members.removed().filter(by_studio);
-        removed.filter_map(|node| Some((*node, members.ever(node)?.site.clone()))).collect::<Vec<_>>()
-    });
-    let removed = removed.await?;
     if removed.is_empty() {
         return Ok(false);
     }

@@ -7,19 +7,19 @@ use std::sync::Arc;
 use safelight_common::{Failure, Notice, blocking};
 use safelight_folders::tree::{Tree, ancestors, files, last_name, package, path_of};
 use safelight_library::checkout::folder::Folder;
-use safelight_library::checkout::origins::Bequest;
 use safelight_library::folders::{self, FolderChoice};
 use safelight_library::spelling::contains_loosely;
 use safelight_library::store::with_store;
 use safelight_library::watches::{Census, WatchSettings, WatchState};
-use safelight_proto::id::HistoryId;
 use safelight_proto::journal::Presence;
+use safelight_proto::vocabulary::Role;
 
 use crate::app::App;
 use crate::archive::{NeedDoc, needs};
 use crate::overview::links::Speeds;
 use crate::takeover::TakeoverDoc;
 use crate::takeover::folders::FormerFolder;
+use crate::takeover::survey::Answers;
 use crate::watch::folder_named;
 use crate::withdrawn::change_document;
 
@@ -72,33 +72,27 @@ pub async fn outlook(app: &App, bytes: u64) -> Result<(Vec<NeedDoc>, Option<Noti
     Ok(app.engine.core.ask(move |node| needs(node, &speeds, bytes)).await?)
 }
 
-/// The folders of the replaced computer that are not whole here, each with its path here if it has one.
-pub fn awaited(app: &App) -> Vec<(FormerFolder, Option<PathBuf>)> {
+/// The paths of the replaced computer's folders that have no place here yet.
+pub fn awaited(app: &App) -> Vec<String> {
     let store = &app.engine.store;
-    let has_missing =
-        |path: &PathBuf| app.library.watches.course(&Folder::at(&app.library, path).target()).missing > 0;
     let is_recent = TakeoverDoc::last(store).is_some();
-    let all = FormerFolder::all(store)
-        .into_iter()
-        .filter(|_| is_recent)
-        .map(|former| (former.clone(), former.here(store)));
-    all.filter(|(_, here)| here.as_ref().is_none_or(has_missing)).collect()
+    let all = FormerFolder::all(store).into_iter();
+    all.filter(|former| is_recent && former.here(store).is_none()).map(|former| former.path).collect()
 }
 
-/// The bytes that a folder of the replaced computer had, until it has a path here.
-pub async fn former_bytes(app: &App, former: FormerFolder) -> Result<u64, Failure> {
-    with_store(&app.engine, move |store| {
-        let Some(bequest) = Bequest::of(store, former.shoot.is_some().then(|| Path::new(&former.path)))
-        else {
-            return Ok(0);
-        };
-        let tree = store.tree(HistoryId(bequest.history), bequest.moment)?;
-        Ok(files(&tree)
-            .filter(|(_, file)| matches!(file.presence, Presence::There | Presence::Missing))
-            .map(|(_, file)| file.bytes)
-            .sum())
-    })
-    .await
+/// Whether a recovery plan may have something to do: a studio was taken over lately, or one is gone.
+pub async fn may_need_recovery(app: &App) -> Result<bool, Failure> {
+    let store = &app.engine.store;
+    let has_lost_studio = app.engine.core.ask(|node| {
+        node.manifest()
+            .members()
+            .iter()
+            .any(|(id, member)| member.role == Role::Studio && node.manifest().is_lost(id))
+    });
+    Ok(TakeoverDoc::last(store).is_some()
+        || Answers::confirmed(store).is_some()
+        || crate::recover::is_recent(store)
+        || (has_lost_studio.await? && !app.recovery.lock().steps.is_empty()))
 }
 
 /// A file or a job that lies in a folder, or once did.

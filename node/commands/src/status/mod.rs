@@ -25,7 +25,8 @@ pub use crate::overview::moves::MAY_WIPE;
 use crate::overview::moves::Moves;
 use crate::overview::volumes::VolumeState;
 use crate::overview::{buckets, forgotten, journal, warnings};
-use crate::takeover::returned;
+use crate::takeover::survey::Answers;
+use crate::takeover::{guests, returned};
 use crate::{links, recover, thin, trash};
 
 /// Says whether every shoot is safe, or one.
@@ -109,7 +110,9 @@ async fn advice(app: &Arc<App>) -> Vec<Notice> {
     all.extend(library.landing.warnings());
     all.extend(suspects::warning(&library.backlog));
     all.extend(recover::job::warnings(app));
-    all.extend(returned::still_away(library));
+    // A confirmed plan names its own steps for those folders.
+    all.extend(returned::still_away(library).filter(|_| Answers::confirmed(&engine.store).is_none()));
+    all.extend(guests::not_hosted(app));
     all.extend(thin::rescue::notice(&engine.store));
     all.extend(trash::doubles::notice(&engine.store));
     all.extend(links::warnings(engine).await);

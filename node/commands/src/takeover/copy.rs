@@ -12,6 +12,7 @@ use safelight_folders::history::changes;
 use safelight_folders::tree::Tree;
 use safelight_library::journal::{Log, PREDECESSORS, read_new};
 use safelight_library::store::with_store;
+use safelight_library::watches::WatchSettings;
 use safelight_library::workers::restored;
 use safelight_library::{backlog_copy, landing, naming, thinning, watches};
 use safelight_proto::id::NodeId;
@@ -24,7 +25,9 @@ use serde::de::DeserializeOwned;
 use tokio::sync::oneshot;
 use zeroize::Zeroizing;
 
+use super::destination::home_folder;
 use super::folders::{self, FormerFolder};
+use super::guests::{self, Guest};
 use super::handover::{self, Handover};
 use super::on_drive::{self, OnDrive};
 use super::{forgotten, unsent};
@@ -252,12 +255,19 @@ pub(crate) async fn write(app: &Arc<App>) -> Result<bool, Failure> {
     let roster = app.people.now().await.portable();
     let ways = app.notifier.ways();
     let given = Handover::of(app);
+    let hosted = Guest::all(&app.hosting).await;
     let system_drive = app.engine.home.mount().to_owned();
     let now = with_store(&app.engine, move |_| {
         let mut parts = Parts::of(&store, me, &roster, &ways)?;
         let on_drives = OnDrive::all(&store, &system_drive)?;
         if !on_drives.is_empty() {
             parts.put(on_drive::KEY.into(), &on_drives);
+        }
+        if let Some(home) = home_folder().filter(|_| !WatchSettings::protected(&store).is_empty()) {
+            parts.put(folders::HOME.into(), &home.to_string_lossy());
+        }
+        if !hosted.is_empty() {
+            parts.put(guests::KEY.into(), &hosted);
         }
         given.iter().for_each(|given| parts.put(handover::KEY.into(), given));
         parts.seal(&store)

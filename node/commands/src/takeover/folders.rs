@@ -7,7 +7,7 @@ use safelight_common::{Failure, RawPath, Step};
 use safelight_engine::settings::list::{NONE, WORKING_FOLDER};
 use safelight_engine::settings::working_folder;
 use safelight_library::checkout::folder::Folder;
-use safelight_library::checkout::origins::Bequest;
+use safelight_library::checkout::origins::{Bequest, is_plain_copy};
 use safelight_library::checkout::staging::is_marked;
 use safelight_library::naming::template::Template;
 use safelight_library::watches::{self, WatchSettings, WatchedFolder};
@@ -21,6 +21,9 @@ use crate::withdrawn::change_document;
 
 /// In the set-up it has only those that are not here yet: this computer may be lost before they are.
 pub(super) const KEY: &str = "former-folders";
+
+/// The key of the user's home folder in the set-up.
+pub(super) const HOME: &str = "home-folder";
 
 /// Reads as a [`WatchedFolder`] does, also with a path of another system.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -40,6 +43,9 @@ pub struct FormerFolder {
     pub was_forgotten: bool,
     /// `None` on the system drive, and in the set-ups of earlier versions.
     pub on_drive: Option<OnDrive>,
+    /// The user's home folder on that computer. `None` in the set-ups of earlier versions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub home: Option<String>,
 }
 
 impl FormerFolder {
@@ -61,7 +67,9 @@ impl FormerFolder {
             .filter_map(|one| Self::deserialize(one).ok());
         let on_drives: BTreeMap<String, OnDrive> = parts.get(on_drive::KEY).unwrap_or_default();
         let own = working.into_iter().chain(watched);
-        let own = own.map(|one| Self { on_drive: on_drives.get(&one.path).cloned(), ..one });
+        let home: Option<String> = parts.get(HOME);
+        let own =
+            own.map(|one| Self { on_drive: on_drives.get(&one.path).cloned(), home: home.clone(), ..one });
         own.chain(parts.get::<Vec<Self>>(KEY).unwrap_or_default()).collect()
     }
 
@@ -108,6 +116,13 @@ impl FormerFolder {
             !taken.contains(path) && is_successor(&path.to_string_lossy(), &self.path, &namesakes)
         });
         protected.iter().filter(|path| **path == path_of(self)).cloned().chain(by_hand).next()
+    }
+
+    /// Whether the folder `here`, which [`Self::here`] named, has inherited this one's records. One that the owner has protected by
+    /// hand has not.
+    pub(crate) fn is_linked_to(&self, store: &Store, here: &Path) -> bool {
+        let linked_path = self.now_at.as_ref().map_or(Path::new(&self.path), RawPath::as_path);
+        (self.shoot.is_none() || here == linked_path) && !is_plain_copy(store, here)
     }
 
     /// Whether `folder`, which [`Self::here`] named, has all of this one's files. Blocks.

@@ -5,21 +5,25 @@
 mod access;
 mod apply;
 pub(crate) mod bequests;
+pub(crate) mod candidates;
 pub(crate) mod copy;
 pub(crate) mod damage;
+mod destination;
 pub mod folders;
 mod forgotten;
+pub(crate) mod guests;
 pub(crate) mod handover;
 mod omissions;
 mod on_drive;
 pub(crate) mod others;
 pub(crate) mod returned;
+pub(crate) mod survey;
 mod taken;
 pub(crate) mod unlisted;
 pub(crate) mod unsent;
 pub(crate) mod visiting;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -37,12 +41,12 @@ use safelight_library::store::with_store;
 use safelight_library::watches::WatchSettings;
 use safelight_proto::id::{HistoryId, NodeId};
 use safelight_proto::journal::Subject;
-use safelight_proto::record::Leaver;
 use safelight_store::Store;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use self::bequests::{Passed, bequeath};
+use self::candidates::Candidates;
 use self::copy::Parts;
 use self::taken::Taken;
 use crate::accounts::People;
@@ -180,7 +184,10 @@ impl Takeover {
         })
         .await?;
         let studios = Studios::of(engine, &all).await?;
-        let studio = self.choose(engine, &all, &studios).await?;
+        let studio = Candidates::of(engine, &all).await?.choose(engine, self.studio.as_deref())?;
+        if all.iter().all(|history| history.studio != studio) {
+            return Err(TakeoverError::NoSetUp.into());
+        }
         let parts = setup_of(engine, &all, studio, self.as_of).await?;
         let former: Vec<NodeId> =
             [studio].into_iter().chain(predecessors(&parts)).filter(|node| *node != me).collect();
@@ -191,6 +198,7 @@ impl Takeover {
         let working = folders.iter().find(|(history, _)| history.subject == Subject::Working);
         let mut done = TakeoverDoc { studio: studios.name(studio), ..TakeoverDoc::default() };
         done.to_do = damage::in_setup(&parts, is_whole);
+        done.to_do.extend(guests::left_behind(&parts));
         done.working_folder =
             working.map(|(history, _)| String::from_utf8_lossy(&history.folder).into_owned());
         bequeath(engine, &folders).await?;
@@ -244,70 +252,6 @@ impl Takeover {
         };
         with_store(engine, move |store| change_document(store, TAKEN, note)).await
     }
-
-    /// The studio that was named. Else the one that is silent and that no other has replaced; of several the one at this place.
-    async fn choose(
-        &self,
-        engine: &Arc<Engine>,
-        all: &[History],
-        studios: &Studios,
-    ) -> Result<NodeId, Failure> {
-        let mut found: BTreeSet<NodeId> = all.iter().map(|history| history.studio).collect();
-        if self.studio.is_none() {
-            found = without_outlived(engine, all, found).await?;
-        }
-        let mut replaced = BTreeSet::new();
-        for studio in &found {
-            replaced.extend(predecessors(&setup_of(engine, all, *studio, None).await?));
-        }
-        if let Some(typed) = &self.studio {
-            found.retain(|studio| studios.is_called(*studio, typed));
-        }
-        if self.studio.is_none() || found.len() > 1 {
-            found.retain(|studio| !replaced.contains(studio));
-        }
-        let is_named = self.studio.is_some();
-        let found = engine
-            .core
-            .ask(move |node| {
-                let site = |id: &NodeId| node.manifest().members().ever(id).map(|member| &member.site);
-                found.retain(|studio| is_named || !node.is_near(studio));
-                let here: BTreeSet<NodeId> =
-                    found.iter().filter(|studio| site(studio) == site(&node.id())).copied().collect();
-                if here.len() == 1 { here } else { found }
-            })
-            .await?;
-        match Vec::from_iter(found)[..] {
-            [studio] => Ok(studio),
-            [] => Err(TakeoverError::NoSetUp.into()),
-            ref several => Err(TakeoverError::WhichStudio {
-                studios: several.iter().map(|id| format!("{} ({})", studios.name(*id), id.short())).collect(),
-            }
-            .into()),
-        }
-    }
-}
-
-/// Leaves out removed and retired studios if a silent one went on working after them: then that is the one to replace.
-async fn without_outlived(
-    engine: &Engine,
-    all: &[History],
-    studios: BTreeSet<NodeId>,
-) -> Result<BTreeSet<NodeId>, Failure> {
-    let asked = studios.clone();
-    let (removed, silent): (BTreeSet<NodeId>, BTreeSet<NodeId>) = engine
-        .core
-        .ask(move |node| {
-            asked.into_iter().filter(|id| !node.is_near(id)).partition(|id| {
-                node.manifest().members().is_removed(id) || node.manifest().is_retired(&Leaver::Node(*id))
-            })
-        })
-        .await?;
-    let gone =
-        all.iter().filter(|history| removed.contains(&history.studio) || silent.contains(&history.studio));
-    let is_outlived =
-        latest_at(gone, AsOf::millis(None)).is_some_and(|(history, _)| silent.contains(&history.studio));
-    Ok(if is_outlived { &studios - &removed } else { studios })
 }
 
 async fn setup_of(

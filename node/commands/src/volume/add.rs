@@ -10,10 +10,10 @@ use safelight_common::{Failure, Outcome, Progress, Reporter, blocking};
 use safelight_drive::arg::VolumeArg;
 use safelight_drive::folder::marker::Marker;
 use safelight_drive::folder::naming;
-use safelight_drive::volumes::{State, is_same_folder};
+use safelight_drive::volumes::is_same_folder;
 use safelight_drive::{DriveError, FsVolume, VolumeSpec};
 use safelight_engine::Engine;
-use safelight_engine::workers::drives::{self, Claim, open, origin};
+use safelight_engine::workers::drives::{self, Claim, origin};
 use safelight_engine::workers::intake;
 use safelight_library::salvage::strays;
 use safelight_platform::fs::file::is_mount;
@@ -24,7 +24,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::error::VolumeError;
-use super::{PAUSE, guests};
+use super::{PAUSE, attach, guests};
 use crate::action::Action;
 use crate::app::App;
 use crate::departure::say_retired;
@@ -54,7 +54,12 @@ impl Action for VolumeAdd {
         drives::check_presence(&app.engine).await;
         let id = match known.map_err(|error| failed(error.into()))? {
             Some(marker) if marker.library != app.engine.library_id => {
-                return Err(VolumeError::OtherLibrary { path: arg.path.display().to_string() }.into());
+                return match guests::awaiting(app, &marker) {
+                    Some((name, guest)) => {
+                        guests::unload(&name, &guest, marker.volume, &arg.path, reporter).await
+                    }
+                    None => Err(VolumeError::OtherLibrary { path: arg.path.display().to_string() }.into()),
+                };
             }
             Some(marker) => {
                 refuse_copy(&app.engine, marker.volume, &arg.path, reporter).await?;
@@ -80,24 +85,7 @@ impl Action for VolumeAdd {
                 reporter.notice("This drive is in use: a new kind applies once Safelight is restarted.");
             }
         }
-        if app.engine.volumes.get(&id).is_none() {
-            let store = Arc::clone(&app.engine.store);
-            let path = arg.path.clone();
-            blocking(move || store.add_volume(id, &path)).await?;
-            app.engine.volumes.expect(id, arg.path.clone());
-            open(&app.engine, id, arg.path.clone()).await;
-        }
-        if app.engine.volumes.get(&id).is_none() {
-            let reason = match app.engine.volumes.all().remove(&id) {
-                Some((_, State::Unavailable(why))) => why,
-                _ => "it went away".into(),
-            };
-            return Err(Failure::caused(reason, |reason| VolumeError::AddedButClosed {
-                path: arg.path.display().to_string(),
-                reason,
-            }));
-        }
-        drives::check_drives(&app.engine).await?;
+        attach(&app.engine, id, &arg.path).await?;
         say_retired(&app.engine, Leaver::Volume(id), false).await?;
         stay(&app.engine, id, reporter).await?;
         intake::take_in_shards(&app.engine, id, reporter).await?;

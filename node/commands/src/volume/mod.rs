@@ -5,14 +5,15 @@ pub mod error;
 mod guests;
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::{Failure, Outcome, Progress, Reporter, Verdict, VolumeName};
+use safelight_common::{Failure, Outcome, Progress, Reporter, Verdict, VolumeName, blocking};
 use safelight_core::event::Event;
 use safelight_drive::volumes::State;
-use safelight_engine::rights;
 use safelight_engine::workers::drives;
+use safelight_engine::{Engine, rights};
 use safelight_library::salvage::strays;
 use safelight_proto::id::VolumeId;
 use safelight_proto::record::Leaver;
@@ -125,7 +126,8 @@ impl Action for VolumeLost {
     }
 }
 
-/// Says that a silent volume has not been replaced by one that was added since, so that it is trusted again.
+/// Says that a silent volume has not been replaced by one that was added since, so that it is trusted again. A drive that was
+/// carried here stays as a backup drive.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct VolumeKeep {
     /// Which.
@@ -145,6 +147,9 @@ impl Action for VolumeKeep {
             rights::studio_only(&app.engine, "vouch for a drive of another computer")?;
         }
         app.engine.core.settle(Event::Say(records)).await?;
+        if app.engine.core.ask(drives::arrived_carriers).await?.contains(&id) {
+            drives::keep_carrier(&app.engine, id).await?;
+        }
         chosen(app, &BTreeSet::from([id])).await
     }
 }
@@ -200,4 +205,24 @@ async fn described(app: &Arc<App>, id: VolumeId) -> Result<VolumeDoc, Failure> {
 async fn gone(app: &Arc<App>, volume: VolumeDoc, unplug: bool) -> Result<Outcome<VolumeGoneDoc>, Failure> {
     let verdict = status::verdict(app).await?;
     Ok(Outcome::done(VolumeGoneDoc { volume, unplug, verdict }))
+}
+
+/// Makes the volume at `path` one of this node's, and opens it.
+async fn attach(engine: &Arc<Engine>, id: VolumeId, path: &Path) -> Result<(), Failure> {
+    if engine.volumes.get(&id).is_none() {
+        let store = Arc::clone(&engine.store);
+        let folder = path.to_owned();
+        blocking(move || store.add_volume(id, &folder)).await?;
+        engine.volumes.expect(id, path.to_owned());
+        drives::open(engine, id, path.to_owned()).await;
+    }
+    if engine.volumes.get(&id).is_none() {
+        let reason = match engine.volumes.all().remove(&id) {
+            Some((_, State::Unavailable(why))) => why,
+            _ => "it went away".into(),
+        };
+        let path = path.display().to_string();
+        return Err(Failure::caused(reason, |reason| VolumeError::AddedButClosed { path, reason }));
+    }
+    Ok(drives::check_drives(engine).await?)
 }

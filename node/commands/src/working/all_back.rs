@@ -1,7 +1,9 @@
 //! Brings back the folders of the computer that this one replaces, and protects them again.
 
+use std::path::Path;
 use std::sync::Arc;
 
+use futures::future::join_all;
 use safelight_common::{Exit, Failure, Outcome, RawPath, Reporter, blocking};
 use safelight_engine::settings::list::WORKING_FOLDER;
 use safelight_library::checkout::folder::Folder;
@@ -9,7 +11,7 @@ use safelight_library::store::with_store;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Working, WorkingDoc, WorkingStep, resume};
+use super::{Working, WorkingDoc, WorkingStep};
 use crate::action::Action;
 use crate::app::App;
 use crate::config::ConfigSet;
@@ -39,21 +41,37 @@ impl Action for FoldersBack {
             let former = known.iter().find(|one| one.path == path).ok_or(WatchError::NotWatched { path })?;
             folders.push(protect_again(app, former.clone(), to, reporter).await?);
         }
-        for folder in &folders {
-            resume::queue(app, folder).await;
-        }
-        let (mut done, mut is_well) = (Vec::new(), true);
-        for folder in folders {
-            let request = Working {
-                folder: Some(folder.path.display().to_string()),
-                first: Some(WorkingStep::RestoreMissing),
-            };
-            let outcome = Box::pin(request.perform(app, reporter)).await?;
-            is_well &= outcome.exit == Exit::Done;
-            done.push(outcome.document);
-        }
-        Ok(Outcome::judged(is_well, FoldersBackDoc { folders: done }))
+        // Side by side, so that a folder whose files cannot be had holds up no other.
+        let restores = folders.iter().map(|folder| {
+            let folder = Some(folder.path.display().to_string());
+            Box::pin(Working { folder, first: Some(WorkingStep::RestoreMissing) }.perform(app, reporter))
+        });
+        let outcomes = join_all(restores).await.into_iter().collect::<Result<Vec<_>, _>>()?;
+        let is_well = outcomes.iter().all(|outcome| outcome.exit == Exit::Done);
+        let folders = outcomes.into_iter().map(|outcome| outcome.document).collect();
+        Ok(Outcome::judged(is_well, FoldersBackDoc { folders }))
     }
+}
+
+/// If the owner has protected `folder` by hand in place of a former one, has it go on from that.
+pub(super) async fn link_if_successor(app: &App, folder: &Folder) -> Result<(), Failure> {
+    let store = &app.engine.store;
+    let is_it = |former: &FormerFolder| {
+        former.here(store).is_some_and(|here| here == folder.path && !former.is_linked_to(store, &here))
+    };
+    match FormerFolder::all(store).into_iter().find(|former| former.shoot.is_some() && is_it(former)) {
+        Some(former) => link(former, folder).await,
+        None => Ok(()),
+    }
+}
+
+/// Adds the files of `former` to a folder that is protected already, as missing.
+async fn link(former: FormerFolder, folder: &Folder) -> Result<(), Failure> {
+    // Once its own files are recorded, inherited ones go beside them and replace none.
+    folder.shared.catch_up().await;
+    let former = FormerFolder { now_at: Some(folder.path.clone().into()), ..former };
+    folder.with(move |folder| Ok(former.keep(folder.store())?)).await?;
+    folder.with(|folder| folder.mount(false)).await.map(drop)
 }
 
 /// Has the folder at `to` go on from a former one. What it lacks of that is missing.
@@ -64,13 +82,22 @@ pub(crate) async fn protect_again(
     reporter: &Reporter,
 ) -> Result<Folder, Failure> {
     let (store, folder) = (&app.engine.store, Folder::at(&app.library, to.as_path()));
-    if let Some(here) = former.here(store) {
+    let is_linked = |one: &FormerFolder, here: &Path| {
+        one.here(store).is_some_and(|at| at == here) && one.is_linked_to(store, here)
+    };
+    if let Some(here) = former.here(store).filter(|here| former.shoot.is_none() || is_linked(&former, here)) {
         return Ok(Folder::at(&app.library, &here));
     }
     let value = folder.path.display().to_string();
     if Folder::all(&app.library).iter().any(|other| other.path == folder.path) {
-        return Err(Failure::usage(format!("{value} is in use for another folder"))
-            .next("choose a folder of its own for each"));
+        let is_taken = FormerFolder::all(store).iter().any(|other| is_linked(other, &folder.path));
+        if is_taken {
+            return Err(Failure::usage(format!("{value} is in use for another folder"))
+                .next("choose a folder of its own for each"));
+        }
+        if former.shoot.is_some() {
+            return link(former, &folder).await.map(|()| folder);
+        }
     }
     let (path, moved) = (folder.path.clone(), FormerFolder { now_at: Some(to.clone()), ..former.clone() });
     blocking(move || std::fs::create_dir_all(path))

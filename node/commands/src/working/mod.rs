@@ -13,7 +13,7 @@ use safelight_common::units::counted;
 use safelight_common::{Failure, Notice, Outcome, Reporter, Step, notice};
 use safelight_core::files::is_litter;
 
-use safelight_folders::tree::{files, is_missing, is_within, package};
+use safelight_folders::tree::{files, has_vanished_here, is_missing, is_within, package};
 use safelight_library::checkout::account::{CopiedDoc, text};
 
 use safelight_library::checkout::folder::Folder;
@@ -151,6 +151,9 @@ impl Action for Working {
         if let Some(step) = self.first {
             library.watches.send_gathered().await;
             let _in_use = (app.engine.scrubs.busy(), app.engine.volumes.begin("a restore"));
+            if matches!(step, WorkingStep::RestoreMissing | WorkingStep::Restore(_)) && writes {
+                all_back::link_if_successor(app, &folder).await?;
+            }
             match step {
                 WorkingStep::ForgetMissing => {
                     resume::call_off(app, &folder).await;
@@ -225,8 +228,22 @@ impl WorkingStep {
     }
 }
 
+/// Which of the missing files a restore brings.
+#[derive(Clone, Copy, PartialEq)]
+enum Scope {
+    AllMissing,
+    /// Not those that have vanished from this computer's folder: the owner may have culled them during the recovery.
+    NeverHere,
+}
+
 impl WorkingRestore {
-    async fn run(&self, folder: &Folder, manner: Manner, reporter: &Reporter) -> Result<Refilled, Failure> {
+    async fn run(
+        &self,
+        folder: &Folder,
+        manner: Manner,
+        scope: Scope,
+        reporter: &Reporter,
+    ) -> Result<Refilled, Failure> {
         let engine = &folder.library.engine;
         let mut first = Vec::new();
         for text in &self.first {
@@ -291,6 +308,7 @@ impl WorkingRestore {
             &checkout,
             Arc::new(move |path, item| {
                 is_meant(path)
+                    && (scope == Scope::AllMissing || !has_vanished_here(item))
                     && (with_freed || item.file().is_none_or(|file| file.presence != Presence::Freed))
             }),
             &first,

@@ -1,5 +1,6 @@
 //! Filling a folder on a recovered computer can take weeks. It is written down first, so the node goes on with it after an outage or a restart.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,13 +11,14 @@ use safelight_library::checkout::folder::Folder;
 use safelight_library::checkout::{Checkout, Manner};
 use safelight_library::folders::back::Refilled;
 use safelight_library::folders::refill::count;
+use safelight_library::moments;
 use safelight_library::store::with_store;
 use serde::{Deserialize, Serialize};
 
-use super::WorkingRestore;
+use super::{Scope, WorkingRestore};
 use crate::app::App;
 use crate::recover::is_recovered;
-use crate::recover::job::{LOOKING, WAITS_FOR_FOLDER, show, unattended};
+use crate::recover::job::{LOOKING, WAITS_FOR_FOLDER, unattended};
 use crate::withdrawn::change_document;
 
 const KEY: &str = "recovery-folders";
@@ -27,6 +29,9 @@ struct Job {
     folder: RawPath,
     request: WorkingRestore,
     begun_ms: u64,
+    /// Set by a confirmed recovery plan. An earlier version stands in for a file that cannot be read.
+    #[serde(default)]
+    has_stand_ins: bool,
 }
 
 /// Does what is asked. If that is to put all missing files back after a recovery, the node goes on with what is left.
@@ -36,8 +41,8 @@ pub(super) async fn restore(
     request: &WorkingRestore,
     reporter: &Reporter,
 ) -> Result<Refilled, Failure> {
-    let restoring =
-        request.run(folder, if request.dry_run { Manner::Preview } else { Manner::Asked }, reporter);
+    let manner = if request.dry_run { Manner::Preview } else { Manner::Asked };
+    let restoring = request.run(folder, manner, Scope::AllMissing, reporter);
     if request.dry_run || !request.only.is_empty() || !is_recovered(&app.engine.store) {
         return restoring.await;
     }
@@ -45,7 +50,12 @@ pub(super) async fn restore(
     if request.as_of.is_some() || request.from.is_some() {
         return restoring.await;
     }
-    let job = Job { folder: folder.path.clone().into(), request: request.clone(), begun_ms: wall_millis() };
+    let job = Job {
+        folder: folder.path.clone().into(),
+        request: request.clone(),
+        begun_ms: wall_millis(),
+        has_stand_ins: false,
+    };
     let new = job.clone();
     change(app, |jobs| jobs.push(new)).await;
     let done = restoring.await;
@@ -58,22 +68,35 @@ pub(super) async fn restore(
     done
 }
 
-/// Notes a folder whose turn has not come yet, so that a restart does not forget it.
-pub(super) async fn queue(app: &App, folder: &Folder) {
-    if is_recovered(&app.engine.store) {
-        call_off(app, folder).await;
-        let job = Job {
-            folder: folder.path.clone().into(),
-            request: WorkingRestore::default(),
-            begun_ms: wall_millis(),
-        };
-        change(app, |jobs| jobs.push(job)).await;
+/// Fills `folder` in the background, unless that is under way.
+pub(crate) async fn start(app: &Arc<App>, folder: &Folder) {
+    if is_filling(app, &folder.path) {
+        return;
     }
+    let job = Job {
+        folder: folder.path.clone().into(),
+        request: WorkingRestore::default(),
+        begun_ms: wall_millis(),
+        has_stand_ins: true,
+    };
+    let new = job.clone();
+    change(app, |jobs| jobs.push(new)).await;
+    let app = Arc::clone(app);
+    tokio::spawn(app.stopping.clone().run_until_cancelled_owned(job.finish(app)));
+}
+
+pub(crate) fn is_filling(app: &App, folder: &Path) -> bool {
+    Job::all(app).iter().any(|job| job.folder.as_path() == folder)
+}
+
+/// Whether a folder that is there is being filled.
+pub(crate) fn is_filling_any(app: &App) -> bool {
+    Job::all(app).iter().filter_map(|job| job.folder(app)).any(|folder| folder.is_here())
 }
 
 /// The owner wants something else for this folder now.
 pub(super) async fn call_off(app: &App, folder: &Folder) {
-    *app.recovery.lock() = None;
+    app.recovery.lock().end(&folder.path, None);
     let path = folder.path.clone();
     change(app, move |jobs| jobs.retain(|job| job.folder.as_path() != path)).await;
 }
@@ -119,29 +142,42 @@ impl Job {
                 }
                 break;
             }
-            show(&app, &folder.now_at(), WAITS_FOR_FOLDER);
+            app.recovery.lock().show(&folder.path, WAITS_FOR_FOLDER, None);
             tokio::time::sleep(5 * LOOK).await;
         }
-        *app.recovery.lock() = problem
+        let problem = problem
             .map(|why| notice!("recovery-incomplete", "Putting your folder back has stopped: {}", why));
+        app.recovery.lock().end(self.folder.as_path(), problem);
         self.forget(&app).await;
     }
 
     /// Returns what has kept it from finishing.
     async fn fill(&self, app: &App, folder: &Folder) -> Option<Notice> {
         let ((reporter, reports), mut estimate) = (unattended(self.begun_ms), Estimate::default());
-        show(app, &folder.now_at(), LOOKING);
+        app.recovery.lock().show(&folder.path, LOOKING, None);
         let _busy = app.engine.scrubs.busy();
-        let mut filling = Box::pin(self.request.run(folder, Manner::Resumed, &reporter));
+        let manner = if self.has_stand_ins { Manner::Asked } else { Manner::Resumed };
+        let mut filling = Box::pin(self.request.run(folder, manner, Scope::NeverHere, &reporter));
         let done = loop {
-            if let Ok(done) = tokio::time::timeout(LOOK, &mut filling).await {
+            let done = tokio::time::timeout(LOOK, &mut filling).await;
+            for report in reports.take() {
+                let mut state = app.recovery.lock();
+                match report {
+                    Report::Notice(notice) => state.add_notice(notice),
+                    Report::Progress(progress) => state.show(
+                        &folder.path,
+                        &line(&progress, estimate.time_left(&progress)),
+                        Some(progress),
+                    ),
+                }
+            }
+            if let Ok(done) = done {
                 break done;
             }
             self.folder(app)?;
-            if let Some(Report::Progress(progress)) = reports.take().pop() {
-                show(app, &folder.now_at(), &line(&progress, estimate.time_left(&progress)));
-            }
         };
+        moments::written(&app.library).await;
+        folder.shared.catch_up().await;
         if let Ok(totals) = folder.with(count).await {
             app.library.watches.note_missing(folder.target(), totals.missing);
         }

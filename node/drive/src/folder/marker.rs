@@ -104,6 +104,11 @@ impl Marker {
         })
     }
 
+    /// Makes the carrier in `dir` an ordinary volume.
+    pub fn end_carrying(dir: &Path) -> Result<(), DriveError> {
+        Self::change(dir, |marker| marker.carried_to = None)
+    }
+
     /// Records the medium and capacity of the volume in `dir`, where given. They apply when it is next opened.
     pub fn set_terms(dir: &Path, media: Option<Media>, capacity: Option<u64>) -> Result<(), DriveError> {
         let changed = |marker: &Self| (media.unwrap_or(marker.media), capacity.or(marker.capacity));

@@ -70,6 +70,8 @@ pub(super) struct Inner {
     /// The most that shards may take, in bytes.
     capacity: AtomicU64,
     reserved: Arc<AtomicU64>,
+    /// Free bytes of the disk that shards must leave to the owner's files.
+    set_aside: AtomicU64,
     pub(super) reserving: Mutex<()>,
     drafts: AtomicU64,
     _lock: File,
@@ -211,6 +213,7 @@ impl FsVolume {
             access: Mutex::new(access),
             calls: AtomicUsize::new(0),
             reserved: Arc::default(),
+            set_aside: AtomicU64::new(0),
             reserving: Mutex::default(),
             drafts: AtomicU64::new(0),
             _lock: lock,
@@ -273,6 +276,11 @@ impl FsVolume {
         self.0.capacity.store(capacity, Ordering::Relaxed);
     }
 
+    /// Keeps `bytes` of the disk's free space from shards, for files that are being restored to it.
+    pub fn set_aside(&self, bytes: u64) {
+        self.0.set_aside.store(bytes, Ordering::Relaxed);
+    }
+
     /// Whether it took no writes when its [usage](Self::usage) was last measured.
     pub fn is_read_only(&self) -> bool {
         *self.0.access.lock() != Access::Writable
@@ -298,7 +306,9 @@ impl FsVolume {
         // A shard being received has its full length from the start.
         let receiving = size_of(&self.0.folders.drafts(), ".part");
         let reserved = self.0.reserved.load(Ordering::Relaxed) + receiving;
-        let by_disk = space.free.saturating_sub(RESERVE.min(space.total / 50));
+        let kept_free =
+            RESERVE.min(space.total / 50).saturating_add(self.0.set_aside.load(Ordering::Relaxed));
+        let by_disk = space.free.saturating_sub(kept_free);
         let by_capacity = self.0.capacity.load(Ordering::Relaxed).saturating_sub(shards + unproven + bad);
         let room = by_disk.min(by_capacity).saturating_sub(reserved);
         Ok(Usage { shards, bad, reserved, room, space })

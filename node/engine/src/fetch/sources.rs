@@ -39,6 +39,8 @@ pub struct Source {
     pub believed: bool,
     /// Its holder was declared lost.
     pub lost: bool,
+    /// The owner said so. A holder is also `lost` when it has only been silent for too long.
+    pub is_given_up: bool,
     /// When its volume was last within reach, milliseconds since 1970. Zero if it counts no more.
     pub reached_ms: u64,
     /// The record by which its holder says that it has it.
@@ -166,6 +168,7 @@ fn source(
             && manifest.volume(&volume).is_some_and(|(_, info)| info.absent != 0),
         believed: manifest.believed(roll, &volume),
         lost: !node.counts(&host),
+        is_given_up: manifest.is_lost(&host),
         claim: manifest.claim(roll, &volume),
     })
 }
@@ -287,6 +290,7 @@ mod tests {
             is_absent: false,
             believed: true,
             lost: false,
+            is_given_up: false,
             is_bucket: false,
             claim: None,
         }

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::Notice;
+use safelight_common::{Notice, notice};
 use safelight_proto::id::{Hash, VolumeId};
+use safelight_proto::message::DOWNLOAD_CAP;
 use safelight_proto::vocabulary::Site;
 
 use super::feed::Fault;
@@ -30,11 +31,13 @@ pub struct Obstacle {
     pub hope: bool,
     /// It is enough that those who have answered during the job do so again, and the caller waits for that.
     pub is_outage: bool,
+    /// The cause is a provider's download cap, which can last for a day.
+    pub is_cap: bool,
 }
 
 impl Obstacle {
     pub fn new(why: impl Into<Notice>, hope: bool) -> Self {
-        Self { why: why.into(), hope, is_outage: false }
+        Self { why: why.into(), hope, is_outage: false, is_cap: false }
     }
 }
 
@@ -46,6 +49,8 @@ struct Trouble {
     is_passing: bool,
     /// Its drive was known to be away, so it is tried again as soon as that is back.
     was_absent: bool,
+    /// Its provider has reached a download cap.
+    is_capped: bool,
     /// When it may be tried again; never, when nothing.
     until: Option<Instant>,
 }
@@ -94,13 +99,32 @@ impl SourceFailures {
                     && !self.may(source);
             source.within_reach &= self.answers(source) && !broke_off;
         }
-        let why = known.shortfall(|source| source.within_reach && self.may(source), &self.without);
+        let capped =
+            known.codings.iter().flat_map(|coding| &coding.shards).find(|source| self.is_capped(source));
+        let why = match capped {
+            Some(bucket) => notice!(
+                "the provider of {} has reached its download cap. Your photos are still there. Downloading continues when \
+                 the cap is reset, usually within a day, or when you raise it at the provider",
+                bucket.name
+            ),
+            None => known.shortfall(|source| source.within_reach && self.may(source), &self.without),
+        };
         let is_outage = known
             .choose(|source| {
                 self.may_later(source) && self.patient_since.is_some_and(|since| source.reached_ms >= since)
             })
             .is_some();
-        Obstacle { why, hope: known.choose(|source| self.may_later(source)).is_some(), is_outage }
+        // Nothing waits for a computer that the owner has given up.
+        let hope =
+            known.choose(|source| self.may_later(source) && (source.within_reach || !source.is_given_up));
+        Obstacle { why, hope: hope.is_some(), is_outage, is_cap: capped.is_some() }
+    }
+
+    /// A bucket that this computer tends is asked directly, because a cap can also make it look absent.
+    fn is_capped(&self, source: &Source) -> bool {
+        let tended = self.engine.in_process(&source.node).and_then(|node| node.tended.clone());
+        let trouble = self.known.get(&(source.volume, source.hash));
+        tended.is_some_and(|tended| tended.is_capped()) || trouble.is_some_and(|trouble| trouble.is_capped)
     }
 
     /// Notes that a source failed. A damaged shard of ours is looked at as a whole and moved aside; says whether it was.
@@ -108,7 +132,9 @@ impl SourceFailures {
         tracing::warn!(shard = %source.hash.short(), node = %source.node.short(), "a shard cannot be read: {fault}");
         let bad = *fault == Fault::Damaged && source.here && self.set_aside(source).await;
         let trouble = self.known.entry((source.volume, source.hash)).or_default();
-        trouble.times += 1;
+        trouble.is_capped = matches!(fault, Fault::Refused(why) if why == DOWNLOAD_CAP);
+        // A cap says nothing about the shard, so it uses up no retries.
+        trouble.times = if trouble.is_capped { 0 } else { trouble.times + 1 };
         let again = matches!(fault, Fault::Passing(_) | Fault::Refused(_) | Fault::Damaged);
         trouble.was_absent = source.is_absent;
         trouble.is_passing = matches!(fault, Fault::Passing(_));

@@ -1,6 +1,6 @@
 //! The making of a home: volumes, identity and first records.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use safelight_common::{Failure, blocking};
 use safelight_drive::arg::VolumeArg;
@@ -75,30 +75,59 @@ pub async fn make(
 ) -> Result<Home, Failure> {
     let Keys { secret, library, reading_key } = keys;
     let made = Home::create(home)?;
-    let mut volumes = Vec::new();
-    let mut brought = Vec::new();
-    for volume in &plan.volumes {
-        let path = std::path::absolute(&volume.path)
-            .map_err(|error| Failure::caused(error, |reason| NewNodeError::Drive { reason }))?;
-        let has_marker = matches!(Marker::read(&path), Ok(Some(_)));
-        let id = make_volume(volume, library).await?;
-        brought.extend(has_marker.then_some(id));
-        if let Some(drive) = &volume.drive {
-            Marker::set_drive(&path, drive.as_ref())
-                .map_err(|error| Failure::caused(error, |reason| NewNodeError::Drive { reason }))?;
-        }
-        volumes.push((id, path));
-    }
+    let volumes = make_volumes(&plan.volumes, library).await?;
     let (name, site) = (plan.name.clone(), plan.site.clone());
     let identity = Identity { secret, library, reading_key, name, site, hints };
-    Store::create(&made.database(), &identity, records, &volumes)?;
-    for id in brought {
-        origin::note_brought(&Store::open(&made.database())?, id)?;
+    let places = Vec::from_iter(volumes.iter().map(|volume| (volume.id, volume.path.clone())));
+    Store::create(&made.database(), &identity, records, &places)?;
+    for volume in volumes.iter().filter(|volume| volume.is_brought) {
+        origin::note_brought(&Store::open(&made.database())?, volume.id)?;
     }
     if let Some(notice) = Places::of(home, None).notice(&identity.keys().node()) {
         tracing::warn!("{notice}");
     }
     Ok(made)
+}
+
+/// Adds those of the `wanted` volumes that `store` lacks. Its node must not be running.
+pub async fn add_volumes(store: &Store, wanted: &[VolumeArg], library: LibraryId) -> Result<(), Failure> {
+    let known = store.volumes()?;
+    let is_known = |volume: &VolumeArg| match Marker::read(&volume.path) {
+        Ok(Some(marker)) => known.contains_key(&marker.volume),
+        // A known drive that is unplugged must not be made anew below its mount point.
+        _ => std::path::absolute(&volume.path).is_ok_and(|path| known.values().any(|other| *other == path)),
+    };
+    let new = Vec::from_iter(wanted.iter().filter(|volume| !is_known(volume)).cloned());
+    for volume in make_volumes(&new, library).await? {
+        if volume.is_brought {
+            origin::note_brought(store, volume.id)?;
+        }
+        store.add_volume(volume.id, &volume.path)?;
+    }
+    Ok(())
+}
+
+struct MadeVolume {
+    id: VolumeId,
+    path: PathBuf,
+    /// True if it existed before.
+    is_brought: bool,
+}
+
+async fn make_volumes(wanted: &[VolumeArg], library: LibraryId) -> Result<Vec<MadeVolume>, Failure> {
+    let mut volumes = Vec::new();
+    for volume in wanted {
+        let path = std::path::absolute(&volume.path)
+            .map_err(|error| Failure::caused(error, |reason| NewNodeError::Drive { reason }))?;
+        let is_brought = matches!(Marker::read(&path), Ok(Some(_)));
+        let id = make_volume(volume, library).await?;
+        if let Some(drive) = &volume.drive {
+            Marker::set_drive(&path, drive.as_ref())
+                .map_err(|error| Failure::caused(error, |reason| NewNodeError::Drive { reason }))?;
+        }
+        volumes.push(MadeVolume { id, path, is_brought });
+    }
+    Ok(volumes)
 }
 
 /// Makes a volume; takes over one of this library, such as an old drive. What it brings along is read when the node runs.

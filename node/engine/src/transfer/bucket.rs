@@ -1,5 +1,7 @@
 //! Where transfers differ on the node of a bucket.
 
+use std::time::Instant;
+
 use safelight_bucket::{BucketError, Result, Upload};
 use safelight_core::event::Event;
 use safelight_drive::Groups;
@@ -38,6 +40,9 @@ pub(super) async fn heed<T>(engine: &Engine, tended: &Tended, hash: Hash, read: 
     if let Some(error) = read.as_ref().err().filter(|error| !matches!(error, BucketError::Interrupted { .. }))
     {
         tracing::warn!(shard = %hash.short(), "a shard cannot be read from the bucket: {error}");
+        if matches!(error, BucketError::SpendingCap { .. }) {
+            *tended.capped_at.lock() = Some(Instant::now());
+        }
         if error.is_damage() || tended.bucket.held(hash).is_none() {
             engine.core.tell(Event::ShardBad { volume: tended.volume, hash }).await;
         }

@@ -15,7 +15,7 @@ use safelight_common::{Flow, Note};
 use safelight_core::event::{Event, Pull, PullError};
 use safelight_drive::{DriveAnswer, DriveError, FsVolume, Groups, Received};
 use safelight_proto::id::{Hash, NodeId};
-use safelight_proto::message::{self, FEEDER_FIRST, OFF_HOURS, ShardRequest};
+use safelight_proto::message::{self, DOWNLOAD_CAP, FEEDER_FIRST, OFF_HOURS, ShardRequest};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::Instant;
 use tokio_util::either::Either;
@@ -73,7 +73,9 @@ impl CarryError {
             // Other volumes are to take what a bucket refuses, for whatever reason.
             Self::Bucket(_) => PullError::Full,
             Self::Refused(reason) if reason == FEEDER_FIRST => PullError::FeederFirst,
-            Self::Refused(reason) if reason.starts_with(OFF_HOURS) => PullError::Closed,
+            Self::Refused(reason) if reason.starts_with(OFF_HOURS) || reason == DOWNLOAD_CAP => {
+                PullError::Closed
+            }
             Self::OffHours => PullError::Stopped,
             _ => PullError::Source,
         }

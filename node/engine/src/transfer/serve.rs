@@ -8,7 +8,7 @@ use safelight_drive::Groups;
 use safelight_net::pace::lines::Transfer;
 use safelight_net::pace::uplink::Turn;
 use safelight_proto::id::{Hash, NodeId};
-use safelight_proto::message::{self, FEEDER_FIRST, OFF_HOURS, ShardRequest};
+use safelight_proto::message::{self, DOWNLOAD_CAP, FEEDER_FIRST, OFF_HOURS, ShardRequest};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::time::Instant;
 
@@ -62,6 +62,9 @@ async fn send(
     request: ShardRequest,
 ) -> Result<()> {
     let ShardRequest { hash, groups, urgent, feeders } = request;
+    if engine.tended.as_ref().is_some_and(|tended| tended.is_capped()) {
+        return refuse(stream, DOWNLOAD_CAP).await;
+    }
     let Some((holder, bytes)) = Holder::find(engine, hash).await else {
         return refuse(stream, "it is not here").await;
     };

@@ -355,7 +355,8 @@ impl<'a> Next<'a> {
             match record.presence {
                 _ if is_left_out => {}
                 Presence::There if is_asking || is_victim => {
-                    self.set(path, Some(FileItem { doubt, ..missing(sound(gone), None) }))
+                    let changed_ns = (!is_victim).then(|| gone.changed_ns.unwrap_or(0));
+                    self.set(path, Some(FileItem { doubt, changed_ns, ..missing(sound(gone), None) }))
                 }
                 _ if self.many_went && gone.doubt.is_none() && package(path).is_none() => {
                     self.put_beside(path, missing(gone, None))

@@ -28,7 +28,7 @@ use safelight_store::db::folders::{FolderId, FolderState, Place};
 
 use super::drive::Drive;
 use super::error::WorkingError;
-use super::origins::{Bequest, released_tree};
+use super::origins::{Bequest, is_plain_copy, released_tree};
 use super::place;
 use crate::context::Library;
 use crate::walk::why_unreadable;
@@ -282,7 +282,9 @@ impl Folder {
             self.store().settings_changed().raise();
         }
         for heir in [Some(self.path.as_path()), self.unless_working()] {
-            let Some(Bequest { history, moment, .. }) = Bequest::of(self.store(), heir) else { continue };
+            let bequest =
+                Bequest::of(self.store(), heir).filter(|_| !is_plain_copy(self.store(), &self.path));
+            let Some(Bequest { history, moment, .. }) = bequest else { continue };
             self.inherit(HistoryId(history), moment, |state| state.follows = Some((history, moment)))?;
             Bequest::keep(self.store(), heir, None)?;
         }
@@ -302,7 +304,8 @@ impl Folder {
     /// The same without the lock, if nothing has changed since it was last found.
     pub fn as_last_found(&self) -> Result<Mounted, Failure> {
         let is_known = self.shared.is_here.load(Ordering::Relaxed)
-            && Bequest::of(self.store(), self.unless_working()).is_none();
+            && (Bequest::of(self.store(), self.unless_working()).is_none()
+                || is_plain_copy(self.store(), &self.path));
         self.state()?
             .place
             .filter(|place| is_known && place::is_at(place))

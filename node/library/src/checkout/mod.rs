@@ -47,6 +47,11 @@ use crate::restore::work::Work;
 /// So much of the folder's drive stays free; a fiftieth of a small one.
 const LEFT_FREE_BYTES: u64 = 2_000_000_000;
 
+/// The bytes that a checkout may write to a drive.
+pub fn room_for_files(space: Space) -> u64 {
+    space.free.saturating_sub(LEFT_FREE_BYTES.min(space.total / 50))
+}
+
 /// Gives the wanted tree. It is asked more than once, since people go on working while files are fetched.
 pub type Want = Box<dyn Fn(&Scan, NameRules, &dyn Facts) -> Wanted + Send + Sync>;
 
@@ -278,7 +283,7 @@ impl Run {
                 contents.iter().map(|content| content.bytes).sum(),
                 Space::of(&staging.dir).map_err(unwritable)?,
             );
-            if needed > space.free.saturating_sub(LEFT_FREE_BYTES.min(space.total / 50)) {
+            if needed > room_for_files(space) {
                 return Err(Failure::from(WorkingError::FolderFull { needed: bytes(needed) }));
             }
             Ok((contents, Target::folder(&staging.dir).map_err(unwritable)?))

@@ -20,6 +20,9 @@ const OF_WORKING: &str = "working-goal";
 /// Those of other folders, by path.
 const OF_OTHERS: &str = "bequests";
 
+/// The folder into which `recover --to` has copied all shoots.
+const PLAIN_COPY: &str = "plain-copy";
+
 /// A moment that a folder is to go on from, once it is there.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct Bequest {
@@ -54,6 +57,15 @@ impl Bequest {
         all.extend(bequest.map(|bequest| (path, bequest)));
         store.keep_document(OF_OTHERS, &all)
     }
+}
+
+pub fn note_plain_copy(store: &Store, path: &Path) -> Result<(), StoreError> {
+    store.keep_document(PLAIN_COPY, &history_path(path))
+}
+
+/// Whether `path` has the library's files under other paths than the old folders. It inherits nothing, or each would be there twice.
+pub fn is_plain_copy(store: &Store, path: &Path) -> bool {
+    store.document::<Vec<u8>>(PLAIN_COPY) == history_path(path)
 }
 
 /// The path of a folder as its history has it.

@@ -138,6 +138,10 @@ impl Worker {
         } else {
             known.listed
         };
+        // A vault knows that it has the file, but not where its bytes lie.
+        if listed == Listed::Elsewhere && known.extents.is_empty() && file.bytes > 0 {
+            return Ok(false);
+        }
         let mut structure = None;
         match listed {
             Listed::Here => self.tell_of(source, hash),

@@ -15,6 +15,7 @@ use safelight_store::StoreError;
 use safelight_store::db::files::KnownFile;
 use tokio::runtime::Handle;
 
+use super::receipts::{receipts, salted_hash, salted_head};
 use super::survey::Source;
 use crate::deletions::accept_roll;
 use crate::deletions::pending::leaving;
@@ -81,7 +82,7 @@ pub enum Listed {
     Here,
 }
 
-/// See the module's documentation. A vault knows nothing: it cannot read catalogs.
+/// See the module's documentation. A vault knows only what it has taken in itself, by its [`receipts`].
 pub struct KnownFiles {
     engine: Arc<Engine>,
     runtime: Handle,
@@ -119,7 +120,12 @@ impl KnownFiles {
 
     /// Whether there are files of that length that begin so.
     pub fn has_like(&self, bytes: u64, head: [u8; 16]) -> bool {
-        self.engine.has_reading_key() && unless_unreadable(self.engine.store.has_file_like(bytes, head))
+        if !self.engine.has_reading_key() {
+            return unless_unreadable(
+                self.engine.store.has_file_like(0, salted_head(&self.shoot, bytes, head)),
+            );
+        }
+        unless_unreadable(self.engine.store.has_file_like(bytes, head))
     }
 
     /// The file with this content whose bytes can be had: best the one in the same place. What is deleted is not among
@@ -132,7 +138,8 @@ impl KnownFiles {
         source: &Source,
     ) -> Result<Option<Known>, Failure> {
         if !self.engine.has_reading_key() {
-            return Ok(None);
+            let head = salted_head(&self.shoot, bytes, head);
+            return self.by_receipt(head, salted_hash(&self.shoot, hash, source.name_bytes()));
         }
         let own = self.own()?.get(&NamedContent::new(hash, source)).cloned().unwrap_or_default();
         for listed in [Listed::Here, Listed::Edited, Listed::Earlier] {
@@ -150,7 +157,25 @@ impl KnownFiles {
         self.anywhere(bytes, head, hash)
     }
 
-    /// The same, wherever it is listed.
+    /// A file that this vault has put into the shoot under the same name, and that can still be had.
+    fn by_receipt(&mut self, head: [u8; 16], hash: Hash) -> Result<Option<Known>, Failure> {
+        let first = KnownFile { bytes: 0, head, hash, roll: RollId([0; 32]), place: 0 };
+        for file in unless_unreadable(self.engine.store.files_equal_to(&first, AT_ONCE)) {
+            let stands = self.engine.core.ask(move |node| {
+                let list = node.manifest().body(&file.roll).filter(|list| node.manifest().is_shown(list));
+                list.is_some_and(|list| {
+                    list.references.iter().chain([&file.roll]).all(|roll| is_readable(node, roll))
+                })
+            });
+            if self.runtime.block_on(stands)? && !self.is_deleted(&file)? {
+                self.taken.add(file.roll, [file.place]);
+                return Ok(Some(Known { extents: Vec::new(), thumbnail: None, listed: Listed::Here }));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The same as [`Self::find`], wherever it is listed.
     pub fn anywhere(&mut self, bytes: u64, head: [u8; 16], hash: Hash) -> Result<Option<Known>, Failure> {
         let mut last = KnownFile { bytes, head, hash, roll: RollId([0; 32]), place: 0 };
         let mut looked_at = 0;
@@ -171,8 +196,13 @@ impl KnownFiles {
     }
 
     /// Takes note of a roll that this ingest has recorded.
-    pub fn note(&mut self, roll: RollId, entries: &[Entry]) {
+    pub fn note(&mut self, roll: RollId, catalog: Hash, entries: &[Entry]) {
         self.taken.add(roll, 0..entries.len() as u32);
+        if !self.engine.has_reading_key()
+            && let Err(error) = self.engine.store.index_files(catalog, &receipts(&self.shoot, roll, entries))
+        {
+            tracing::warn!("these files will be stored again if they are taken in again: {error}");
+        }
         let Some(own) = &mut self.own else { return };
         for (place, entry) in (0..).zip(entries) {
             own.entry(NamedContent::of(entry)).or_default().push((roll, place, Listed::Here));

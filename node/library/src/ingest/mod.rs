@@ -47,6 +47,7 @@ pub(crate) mod place;
 pub mod preview;
 mod protect;
 mod reading;
+mod receipts;
 mod rest_of_card;
 mod rolls;
 mod room;

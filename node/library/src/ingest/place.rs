@@ -142,6 +142,19 @@ impl PlacementContext {
         self
     }
 
+    /// The same with the computers that are being seeded at their own sites, for a roll of the archive.
+    pub async fn after_seeding(mut self, engine: &Engine, is_archive: bool) -> Result<Self, Stopped> {
+        if is_archive {
+            let topologies = std::mem::take(&mut self.topologies);
+            let moved = |node: &Node, now: Topology| node.after_seeding(&now).map_or(now, |(moved, _)| moved);
+            self.topologies = engine
+                .core
+                .ask(move |node| topologies.into_iter().map(|now| moved(node, now)).collect())
+                .await?;
+        }
+        Ok(self)
+    }
+
     /// The same, first of all without the room that a studio keeps free, if a roll of this size meets the rule so.
     pub async fn sparing(mut self, engine: &Engine, size: Size) -> Result<Self, Stopped> {
         let (first, sealed) = (self.topologies[0].clone(), size.shape().sealed_len());

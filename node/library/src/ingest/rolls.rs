@@ -128,7 +128,7 @@ impl Worker {
             self.runtime.block_on(pieces::release(&self.library.engine, &catalog.references()));
         }
         index::enter(&self.library.engine, roll, hash, &catalog.entries);
-        self.known.note(roll, &catalog.entries);
+        self.known.note(roll, hash, &catalog.entries);
         self.crowded.clear();
         self.age.begin_roll();
         self.has_waited_in_vain &=

@@ -143,6 +143,8 @@ impl Worker {
             PlacementContext::now(&library.engine, self.shoot.rule, &avoided)
                 .await?
                 .with_absent(self.shoot.archive_rank > 0 && library.engine.has_reading_key())
+                .after_seeding(&library.engine, self.shoot.archive_rank > 0)
+                .await?
                 .beside(&library.engine, self.shoot.id)
                 .await?
                 .sparing(&library.engine, size)

@@ -43,6 +43,9 @@ const SHOOT_NAME: &str = "Safelight's own records (update Safelight on this comp
 /// Under which the store has the computers that this one replaces, the latest first.
 pub const PREDECESSORS: &str = "predecessors";
 
+/// The store's key for the pages of other studios that this one found on its drives, and signed in their place.
+const ADOPTED: &str = "adopted-pages";
+
 /// Held by whoever writes pages.
 pub(crate) static WRITING: Mutex<()> = Mutex::const_new(());
 
@@ -64,6 +67,13 @@ pub fn succeed(store: &Store, former: &[NodeId]) -> Result<(), StoreError> {
     let mut seen = BTreeSet::new();
     let all = former.iter().map(|node| node.0).chain(store.document::<Vec<[u8; 32]>>(PREDECESSORS));
     store.keep_document(PREDECESSORS, &all.filter(|node| seen.insert(*node)).collect::<Vec<_>>())
+}
+
+/// Lets a page count on this computer although its studio has not signed it. Blocks.
+pub(crate) fn note_adopted(store: &Store, page: RollId) -> Result<(), StoreError> {
+    let mut adopted: BTreeSet<[u8; 32]> = store.document(ADOPTED);
+    adopted.insert(page.0);
+    store.keep_document(ADOPTED, &adopted)
 }
 
 /// The histories that are `wanted`, with all that has arrived of them.
@@ -152,6 +162,7 @@ async fn read_pages(engine: &Arc<Engine>, rolls: Vec<(Roll, NodeId)>) -> Result<
     with_store(engine, move |store| {
         let mut batch = Batch::default();
         let mut pages = Vec::new();
+        let adopted: BTreeSet<[u8; 32]> = store.document(ADOPTED);
         let Some(key) = &worker.reading_key else { return Ok(batch) };
         for (roll, author) in rolls {
             match worker
@@ -159,8 +170,8 @@ async fn read_pages(engine: &Arc<Engine>, rolls: Vec<(Roll, NodeId)>) -> Result<
                 .catalog(worker.library_id, &roll, key)
                 .map(|list| Page::decode(&list.journal))
             {
-                Ok(Ok(page)) if page.studio == author => {
-                    if author == worker.me {
+                Ok(Ok(page)) if page.studio == author || adopted.contains(&roll.roll.0) => {
+                    if page.studio == worker.me {
                         store.note_later_setups(&page)?;
                     }
                     if !roll.joins.is_empty() {

@@ -25,7 +25,9 @@ impl Work<'_> {
             node.inheritance(&roll, node.ledger().keys().map(|volume| (*volume, u64::MAX)).collect())?;
             Some(node.manifest().body(&roll)?.data_bytes)
         });
-        if due.await?.is_none_or(|bytes| wanted < bytes / 2) {
+        // A recovery goes on to the rest of the roll, or its repair does.
+        let is_recovery = self.reporter.outlasts_outages_since.is_some();
+        if due.await?.is_none_or(|bytes| wanted < bytes / 2 && !is_recovery) {
             return Ok(());
         }
         let _alone = tokio::select! {
@@ -48,7 +50,7 @@ impl Work<'_> {
             if known.choose(may).is_none() {
                 // What has come of it is kept through an outage.
                 let obstacle = self.troubles.obstacle(&known);
-                self.tally.note(Some(format!("waiting: {}", obstacle.why)));
+                self.tally.waiting(&obstacle);
                 if remaking.has_begun() && obstacle.hope && self.pause(obstacle.is_outage).await? {
                     continue;
                 } else {

@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use safelight_common::{Progress, Reporter};
+use safelight_engine::fetch::Obstacle;
 
 #[derive(Debug)]
 pub struct Tally {
@@ -11,6 +12,7 @@ pub struct Tally {
     progress: Mutex<Progress>,
     /// Files were counted already: this is a second time through them.
     again: AtomicBool,
+    has_reported_cap: AtomicBool,
     /// Bytes that count as done and are not written yet.
     ahead: AtomicU64,
 }
@@ -23,6 +25,7 @@ impl Tally {
             reporter,
             progress: Mutex::new(progress),
             again: AtomicBool::new(false),
+            has_reported_cap: AtomicBool::new(false),
             ahead: AtomicU64::new(0),
         }
     }
@@ -88,6 +91,14 @@ impl Tally {
     /// What the restore waits for, if it does.
     pub fn note(&self, note: Option<String>) {
         self.change(|progress| progress.note = note);
+    }
+
+    /// Shows what the restore is waiting for. A download cap is also reported once as a notice, since the wait is long.
+    pub fn waiting(&self, obstacle: &Obstacle) {
+        self.note(Some(format!("waiting: {}", obstacle.why)));
+        if obstacle.is_cap && !self.has_reported_cap.swap(true, Ordering::Relaxed) {
+            self.reporter.notice(obstacle.why.clone());
+        }
     }
 
     fn change(&self, change: impl FnOnce(&mut Progress)) {

@@ -297,9 +297,14 @@ impl<'a> Work<'a> {
 
     /// Waits until one of the rolls can be read; `false` when the caller's patience is at its end.
     async fn wait(&mut self, later: &mut BTreeMap<RollId, Obstacle>) -> Result<bool, Failure> {
-        let told = later.values().next().map(|obstacle| format!("waiting: {}", obstacle.why));
-        self.tally.note(told);
-        while self.pause(later.values().any(|obstacle| obstacle.is_outage)).await? {
+        loop {
+            if let Some(obstacle) = later.values().find(|obstacle| obstacle.is_cap).or(later.values().next())
+            {
+                self.tally.waiting(obstacle);
+            }
+            if !self.pause(later.values().any(|obstacle| obstacle.is_outage)).await? {
+                break;
+            }
             let rolls: Vec<RollId> = later.keys().copied().collect();
             let known = move |node: &safelight_core::node::Node| -> Vec<_> {
                 rolls.iter().map(|roll| (*roll, roll_sources(node, roll))).collect()
@@ -307,8 +312,13 @@ impl<'a> Work<'a> {
             let known = self.engine.core.ask(known).await?;
             // A holder that is declared lost meanwhile is waited for no longer.
             for (roll, known) in &known {
-                let is_outage = known.as_ref().is_some_and(|known| self.troubles.obstacle(known).is_outage);
-                later.entry(*roll).and_modify(|obstacle| obstacle.is_outage = is_outage);
+                match known.as_ref().map(|known| self.troubles.obstacle(known)) {
+                    Some(now) if now.is_cap => drop(later.insert(*roll, now)),
+                    now => {
+                        let is_outage = now.is_some_and(|now| now.is_outage);
+                        later.entry(*roll).and_modify(|obstacle| obstacle.is_outage = is_outage);
+                    }
+                }
             }
             let may = |source: &Source| source.within_reach && self.troubles.may(source);
             let readable = |known: &RollSources| known.choose(may).is_some();

@@ -38,6 +38,7 @@ pub async fn relink(engine: &Arc<Engine>, old: &Roll, lost: &BTreeSet<RollId>) -
         .iter()
         .map(|(place, entry)| (*place, entry.details.moved_from.unwrap_or((id, *place))))
         .collect();
+    drop_taken_in_again(engine, old, list.ingested_ms, &broken).await?;
     let hidden = drop_erased(engine, old.clone(), origins).await?;
     let wanted: Vec<&Entry> =
         broken.iter().filter(|(place, _)| !hidden.contains(place)).map(|(_, entry)| *entry).collect();
@@ -62,6 +63,41 @@ pub async fn relink(engine: &Arc<Engine>, old: &Roll, lost: &BTreeSet<RollId>) -
 
 fn needs_any(entry: &Entry, rolls: &BTreeSet<RollId>) -> bool {
     entry.extents.iter().filter_map(|extent| extent.roll).any(|roll| rolls.contains(&roll))
+}
+
+/// Deletes the `broken` entries of `old` whose files were taken into the same shoot again later, under the same name. Mending
+/// them would make the shoot count each of those files twice.
+async fn drop_taken_in_again(
+    engine: &Arc<Engine>,
+    old: &Roll,
+    ingested_ms: u64,
+    broken: &[(u32, &Entry)],
+) -> Result<(), Failure> {
+    let _one = CHANGE_LOCK.lock().await;
+    let (id, shoot) = (old.roll, old.shoot);
+    let asked = engine.core.ask(move |node| {
+        let manifest = node.manifest();
+        let rolls = manifest.rolls().map(|(roll, _)| roll);
+        let intact = rolls
+            .filter(|roll| roll.shoot == shoot && manifest.is_shown(roll) && is_intact(node, &roll.roll));
+        intact.map(|roll| (roll.roll, manifest.hidden(roll))).collect()
+    });
+    let hidden: BTreeMap<RollId, BTreeSet<u32>> = asked.await?;
+    let lists = local_catalogs_by_id(engine, hidden.keys().copied().collect()).await?;
+    let mut shown = BTreeSet::new();
+    for (roll, list) in lists.iter().filter(|(_, list)| list.ingested_ms > ingested_ms) {
+        let entries = (0..).zip(&list.entries).filter(|(place, _)| !hidden[roll].contains(place));
+        shown.extend(entries.map(|(_, entry)| (&entry.path, entry.hash)));
+    }
+    let repeated = broken.iter().filter(|(_, entry)| shown.contains(&(&entry.path, entry.hash)));
+    let places: BTreeSet<u32> = repeated.map(|(place, _)| *place).collect();
+    let old = old.clone();
+    let asked = engine.core.ask(move |node| {
+        let places = &places - &node.manifest().hidden(&old);
+        (!places.is_empty()).then(|| node.manifest().deleting(&[(id, places)].into()))
+    });
+    let Some(records) = asked.await? else { return Ok(()) };
+    Ok(engine.core.settle(Event::Say(records.into_iter().map(Body::Trash).collect())).await?)
 }
 
 /// Files that somebody deleted for good show up again when a studio that was away moves them. Deletes those among `origins`

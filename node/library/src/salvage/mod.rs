@@ -3,6 +3,7 @@
 //! Every file below the folders is looked at; what is a shard is known by its header or footer, whatever its name.
 //! Damage is expected: see [`safelight_core::restore::salvage`]. One roll is read at a time, through few open files.
 
+pub mod adopt;
 mod error;
 mod files;
 mod journal;

@@ -93,16 +93,21 @@ impl Worker for StraySearch {
     }
 }
 
+/// Searches the drives now. Returns the gaps that it found, unless the search has failed or takes too long.
+pub async fn search(library: &Library) -> Option<Gaps> {
+    tokio::time::timeout(MAX_WAIT, check(library, true)).await.ok()?.ok()
+}
+
 /// Searches the drives now, and names each that has such work.
 pub async fn tell(library: &Library, reporter: &Reporter) {
     if !library.engine.has_reading_key() {
         return;
     }
-    match tokio::time::timeout(MAX_WAIT, check(library, true)).await {
-        Ok(Ok(gaps)) => gaps
+    match search(library).await {
+        Some(gaps) => gaps
             .iter()
             .for_each(|(drive, gap)| reporter.notice(notice!("{}: {}", public(&drive), gap.reason))),
-        _ => reporter.notice(notice!(
+        None => reporter.notice(notice!(
             "Keep your drives: they are still being checked for unknown work. Next: {}",
             Step::Status
         )),
@@ -110,7 +115,7 @@ pub async fn tell(library: &Library, reporter: &Reporter) {
 }
 
 /// Gives the gaps of the open drives. Those of absent ones stay as they are.
-async fn check(library: &Library, searches: bool) -> Result<Gaps, Failure> {
+pub(super) async fn check(library: &Library, searches: bool) -> Result<Gaps, Failure> {
     let _alone = CHECKING.lock().await;
     let mut drives = Vec::new();
     let mut shards = Vec::new();

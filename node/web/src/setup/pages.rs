@@ -138,7 +138,7 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
         }
     };
     let about = "Your words and one computer's address, or a bucket's, are the way in. The photos come from all places that survive, so have \
-                 those switched on. Next you choose what comes back first.";
+                 those switched on. Next you see the plan, and confirm it.";
     step("Recover a library", about, setup.form("/setup/recover", &fields))
 }
 

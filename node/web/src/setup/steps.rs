@@ -166,12 +166,13 @@ pub async fn recover(
         to: None,
         name_template: None,
         stolen: fields.has("stolen"),
+        has_plan: true,
     };
     let (form, next) =
         if fields.has("replaces") { (REPLACE, WORKING) } else { ("/setup/recover", RECOVERING) };
     begin(&setup, form, Wishes { is_recovery: true, ..wishes }, DEFAULT_TIMEOUT, |reporter| async move {
         recovery.plan.limits().for_each(|limit| reporter.notice(limit));
-        recover::recover(recovery, &phrase, &reporter).await
+        blocking(move || recover::recover(recovery, &phrase, &reporter)).await
     });
     Ok(Redirect::to(next))
 }

@@ -5,6 +5,7 @@
 //! [`tell`] says what is to be known of them, [`dead`] is about those on which nothing can be read any more, and
 //! [`erased`] tells an emptied drive from an absent one.
 
+mod carriers;
 mod dead;
 mod erased;
 pub mod forgotten;
@@ -38,6 +39,7 @@ use crate::context::Engine;
 use crate::driver::Stopped;
 use crate::tasks::{Job, Next, Tasks, Worker};
 
+pub use self::carriers::{arrived_carriers, keep_carrier};
 pub use self::erased::{is_blank, recorded_device};
 pub use self::fresh::{
     asked_at, check_presence, is_answering, recount, refresh, refresh_fully, unable_to_report,

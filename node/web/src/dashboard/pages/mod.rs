@@ -13,6 +13,7 @@ mod overview;
 mod places;
 mod protect;
 mod recover;
+mod recovery_plan;
 mod room;
 mod settings;
 mod shoot;
@@ -52,6 +53,7 @@ pub fn routes() -> Routes {
         .merge(settings::routes())
         .merge(job::routes())
         .merge(moving::routes())
+        .merge(recovery_plan::routes())
         .merge(protect::routes())
         .merge(room::routes())
         .merge(way_back::routes())

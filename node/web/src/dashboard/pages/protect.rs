@@ -81,8 +81,8 @@ pub fn folders(page: &Page) -> Markup {
                 @if all.is_empty() { p.soft { "None yet, so your edits and catalogs are not backed up." } }
                 ul.list {
                     @for one in &all { li { (line(page, one)) } }
-                    @for (former, _) in folders::awaited(page.app()).iter().filter(|(_, here)| here.is_none()) {
-                        li { (item(&former.path, "From your old computer. It is not here yet.")) a.button href="/recover#folders" { "Fetch it" } }
+                    @for path in folders::awaited(page.app()) {
+                        li { (item(&path, "From your old computer. It is not here yet.")) a.button href="/recover#folders" { "Fetch it" } }
                     }
                 }
             }

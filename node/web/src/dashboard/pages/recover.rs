@@ -18,7 +18,7 @@ use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::files::Folders;
 
 use super::card::failed_files;
-use super::{checklist, history, job, moving, places, settings, shoots, way_back, working};
+use super::{checklist, history, job, places, recovery_plan, settings, shoots, way_back, working};
 use crate::dashboard::Routes;
 use crate::dashboard::glance::Shoot;
 use crate::dashboard::page::{Page, Shown};
@@ -44,7 +44,7 @@ pub fn routes() -> Routes {
 async fn what_happened(page: Page) -> Shown {
     let glance = page.glance().await?;
     let places: Vec<_> = places::names(&glance.status).into_iter().map(|place| (place, place)).collect();
-    let (former, search) = (moving::folders_form(&page).await?, way_back::search(&page).await?);
+    let (former, search) = (recovery_plan::form(&page).await?, way_back::search(&page).await?);
     let cases = [
         ("/recover/history", "A whole folder", "As it was on any earlier day, also after ransomware."),
         ("/recover/photos", "Everything", "See what survives, and choose what comes first."),
@@ -87,7 +87,10 @@ async fn what_survives(page: Page) -> Shown {
     let about = format!("Within reach now: {}, {size}.", counted(readable.len() as u64, "shoot", "shoots"));
     let silent: Vec<_> =
         glance.status.silent.iter().filter(|silent| silent.kind == SilentKind::Node).collect();
-    let (cautions, former) = (cautions(&page).await?, moving::folders_form(&page).await?);
+    let cautions = cautions(&page).await?;
+    let former = recovery_plan::form(&page).await?;
+    // The plan asks about those computers.
+    let silent = if former.0.is_empty() { silent } else { Vec::new() };
     let content = |form: &Form| {
         html! {
             h2 { "A copy of everything, in one folder" }
@@ -109,7 +112,7 @@ async fn what_survives(page: Page) -> Shown {
                 (_, count) => (answer(Tone::Risk, &counted(count, "shoot is", "shoots are"), "out of reach for now", about)),
             }
             (cautions)
-            (checklist::old_studio(&page, &glance.status))
+            @if former.0.is_empty() { (checklist::old_studio(&page, &glance.status)) }
             (job::running(&page))
             (list("Out of reach", &waiting, |shoot| item(shoot.name(), shoot.doc.reason.as_deref().map(sentence).unwrap_or_default())))
             (list("Not answering", &silent, |one| html! {

@@ -1,0 +1,304 @@
+//! The plan as the terminal and the browser show it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use safelight_common::notice::public;
+use safelight_common::units::{about, bytes, counted, listed, moment, plain, rfc3339, sample};
+use safelight_common::{Failure, Notice, Step, Verdict, notice};
+use safelight_core::recovery::{Computer, Fit, Predecessor};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::app::App;
+use crate::overview::document::StatusDoc;
+use crate::status::{Shoots, snapshot};
+use crate::takeover::survey::{Answers, Located, Survey};
+use crate::takeover::{TakeoverDoc, guests};
+use crate::withdrawn::Withdrawn;
+use crate::working::resume::is_filling;
+
+/// `recovery-plan`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct RecoveryDoc {
+    /// The studio that this computer replaces; null if there is none, or the owner has to choose.
+    pub replaces: Option<ComputerDoc>,
+    /// The studios that the owner has to choose among.
+    pub candidates: Vec<ComputerDoc>,
+    /// The computers that are declared lost, so that repair begins.
+    pub gives_up: Vec<ComputerDoc>,
+    /// The silent computers that are not given up.
+    pub waits_for: Vec<ComputerDoc>,
+    /// The replaced studio's folders, in the order in which they get room.
+    pub folders: Vec<FolderDoc>,
+    /// At most this much comes from other places.
+    pub download_bytes: u64,
+    /// The time for that at 100 Mbit/s.
+    pub download_seconds: u64,
+    /// What cannot come back now and why, and what else the owner should know before she confirms.
+    pub cautions: Vec<Notice>,
+    /// What was taken over of the studio's set-up, without the advice on its folders.
+    pub set_up: Option<TakeoverDoc>,
+    /// The library's verdict.
+    pub verdict: Verdict,
+    /// The one thing that the owner has to do, once the plan has been carried out as far as possible.
+    pub next: Option<Notice>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ComputerDoc {
+    pub id: String,
+    pub name: String,
+    pub site: String,
+    /// When it last stored photos, edits or settings: RFC 3339, UTC.
+    pub last_used: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct FolderDoc {
+    /// Its path on the old computer.
+    pub path: String,
+    /// Its path here; null while its drive is missing.
+    pub to: Option<String>,
+    /// True once it is protected at `to`, so that the path can no longer be chosen.
+    pub is_protected: bool,
+    pub files: u64,
+    pub bytes: u64,
+    pub missing_files: u64,
+    pub state: FolderState,
+    /// The free space that its drive lacks.
+    pub lacking_bytes: u64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum FolderState {
+    /// It is restored once the plan is confirmed.
+    Planned,
+    Restoring,
+    /// It is protected here, and no file is missing.
+    Back,
+    NoRoom,
+    NoDrive,
+    /// The owner has left it for later.
+    Skipped,
+}
+
+impl RecoveryDoc {
+    pub(super) async fn of(app: &Arc<App>, survey: &Survey, answers: &Answers) -> Result<Self, Failure> {
+        let status = snapshot(app, Shoots::All).await?;
+        let computers = |ids: &mut dyn Iterator<Item = &_>| {
+            ids.filter_map(|id| survey.computer(*id)).map(ComputerDoc::of).collect()
+        };
+        let candidates = match &survey.plan.replaces {
+            Predecessor::Unclear(ids) => computers(&mut ids.iter()),
+            _ => Vec::new(),
+        };
+        let mut document = Self {
+            replaces: survey.predecessor().map(ComputerDoc::of),
+            candidates,
+            gives_up: computers(&mut survey.plan.gives_up.iter()),
+            waits_for: computers(&mut survey.plan.waits_for.iter()),
+            folders: FolderDoc::all(app, survey, answers),
+            download_bytes: survey.situation.download_bytes,
+            download_seconds: survey.plan.download_seconds,
+            cautions: Vec::new(),
+            set_up: TakeoverDoc::last(&app.engine.store),
+            verdict: status.verdict,
+            next: None,
+        };
+        let obstacles = obstacles(app, survey, &status);
+        let folder_step = document.folders.iter().find_map(|folder| folder.next_step(survey.predecessor()));
+        document.next = obstacles.first().cloned().or(folder_step).or_else(|| remedy(&status));
+        document.cautions = obstacles;
+        if let Some(old) =
+            survey.predecessor().map(|old| old.id).filter(|id| survey.plan.gives_up.contains(id))
+        {
+            document
+                .cautions
+                .extend(app.engine.core.ask(move |node| crate::lost::fewer_drives(node, &[old])).await?);
+        }
+        if let Some(set_up) = &mut document.set_up {
+            set_up.to_do.retain(|advice| advice.code() != "folder-unwatched");
+        }
+        document.cautions.extend(guests::not_hosted(app));
+        Ok(document)
+    }
+
+    /// Whether a confirmation would change anything.
+    pub fn has_work(&self) -> bool {
+        !self.gives_up.is_empty()
+            || self
+                .folders
+                .iter()
+                .any(|folder| !matches!(folder.state, FolderState::Back | FolderState::Restoring))
+    }
+
+    pub fn has_all_folders(&self) -> bool {
+        self.folders.iter().all(|folder| folder.state == FolderState::Back)
+    }
+
+    /// The plan in sentences, except for its folders and cautions.
+    pub fn summary(&self) -> Vec<String> {
+        let names = |all: &[ComputerDoc]| listed(&Vec::from_iter(all.iter().map(|one| plain(&one.name))));
+        let mut lines = Vec::from_iter(
+            self.replaces.iter().map(|old| format!("This computer replaces {}.", old.describe())),
+        );
+        if !self.gives_up.is_empty() {
+            lines.push(format!(
+                "Safelight stops waiting for {}, and rebuilds the backup from your other places.",
+                names(&self.gives_up)
+            ));
+        }
+        if !self.waits_for.is_empty() {
+            lines.push(format!("Not answering, and kept in your library: {}.", names(&self.waits_for)));
+        }
+        if self.download_bytes > 0 {
+            lines.push(format!(
+                "Up to {} will be downloaded, which takes {} at 100 Mbit/s.",
+                bytes(self.download_bytes),
+                about(Duration::from_secs(self.download_seconds))
+            ));
+        }
+        if self.folders.iter().any(|folder| folder.state != FolderState::Back) {
+            lines.push("Catalogs come back first, then your newest jobs. You can work meanwhile.".into());
+        }
+        lines
+    }
+}
+
+impl ComputerDoc {
+    fn of(computer: &Computer) -> Self {
+        Self {
+            id: computer.id.to_string(),
+            name: computer.name.clone(),
+            site: computer.site.name().to_owned(),
+            last_used: computer.last_used_ms.map(rfc3339),
+        }
+    }
+
+    /// Its name, with the facts that tell it from others of that name.
+    pub fn describe(&self) -> String {
+        let used =
+            self.last_used.as_ref().map_or("never used".into(), |time| format!("last used {}", moment(time)));
+        format!("{} (at {}, {used})", plain(&self.name), plain(&self.site))
+    }
+}
+
+impl FolderDoc {
+    pub(super) fn all(app: &App, survey: &Survey, answers: &Answers) -> Vec<Self> {
+        let steps = survey.plan.folders.iter();
+        steps.map(|step| Self::of(app, &survey.folders[step.folder], step.fit, answers)).collect()
+    }
+
+    fn of(app: &App, folder: &Located, fit: Fit, answers: &Answers) -> Self {
+        let state = match fit {
+            _ if folder.destination.as_ref().is_some_and(|to| is_filling(app, to)) => FolderState::Restoring,
+            _ if folder.is_linked && folder.missing_files == 0 => FolderState::Back,
+            _ if answers.skipped.contains(&folder.former.path) => FolderState::Skipped,
+            Fit::NoDrive => FolderState::NoDrive,
+            Fit::Lacks(_) => FolderState::NoRoom,
+            Fit::Fits => FolderState::Planned,
+        };
+        Self {
+            path: folder.former.path.clone(),
+            to: folder.destination.as_ref().map(|to| to.display().to_string()),
+            is_protected: folder.is_linked,
+            files: folder.files,
+            bytes: folder.bytes,
+            missing_files: folder.missing_files,
+            state,
+            lacking_bytes: if let Fit::Lacks(lacking) = fit { lacking } else { 0 },
+        }
+    }
+
+    /// Its size, and what keeps it from coming back.
+    pub fn describe(&self) -> String {
+        let size = format!("{}, {}", counted(self.files, "file", "files"), bytes(self.bytes));
+        match self.state {
+            FolderState::Planned => format!("{size}."),
+            FolderState::Restoring => format!("{size}. It is being restored."),
+            FolderState::Back => format!("{size}. It is back."),
+            FolderState::Skipped => format!("{size}. Left for later."),
+            FolderState::NoRoom => {
+                format!(
+                    "{size}. It does not fit: that drive needs {} more free space.",
+                    bytes(self.lacking_bytes)
+                )
+            }
+            FolderState::NoDrive => format!(
+                "{size}. Its drive is not here. It comes back when you plug in a drive of the same name, where your catalog \
+                 finds the photos."
+            ),
+        }
+    }
+
+    /// What the owner can do for it, after the plan was confirmed.
+    pub(super) fn next_step(&self, predecessor: Option<&Computer>) -> Option<Notice> {
+        let again = Step::Replace { node: predecessor?.id.short() };
+        let path = plain(&self.path);
+        let to = plain(self.to.as_deref().unwrap_or_default());
+        Some(match self.state {
+            FolderState::Back | FolderState::Restoring => return None,
+            FolderState::NoDrive => notice!(
+                "recovery-needs-drive",
+                "{} is not back yet. Plug in a drive with the name of the old one, or choose another place for it: {}",
+                path,
+                again
+            ),
+            FolderState::NoRoom => notice!(
+                "recovery-needs-room",
+                "{} does not fit into {}. Free {} there, or choose another place for it: {}",
+                path,
+                to,
+                public(&bytes(self.lacking_bytes)),
+                again
+            ),
+            FolderState::Planned if self.is_protected => notice!(
+                "recovery-incomplete",
+                "{} not come back to {}. To see why, and to try again: {}",
+                public(&counted(self.missing_files, "file has", "files have")),
+                to,
+                Step::RefillFolder { path: safelight_common::units::quoted(to.as_ref()) }
+            ),
+            FolderState::Planned | FolderState::Skipped => {
+                notice!("recovery-folder-waits", "{} is not back yet. To restore it: {}", path, again)
+            }
+        })
+    }
+}
+
+/// What only the owner can do before all photos can be read.
+fn obstacles(app: &App, survey: &Survey, status: &StatusDoc) -> Vec<Notice> {
+    let mut all = Vec::new();
+    let thefts = Withdrawn::here(&app.engine.store).stolen;
+    if let Some(old) =
+        survey.predecessor().filter(|old| !old.has_left && thefts.contains_key(&old.id.to_string()))
+    {
+        all.push(notice!(
+            "Shut the stolen computer out, which also undoes what was deleted there: {}",
+            Step::RemoveStolen { id: old.id.short() }
+        ));
+    }
+    all.extend(
+        status.buckets.iter().filter(|bucket| !bucket.tender_answers).filter_map(|bucket| bucket.trouble()),
+    );
+    let unreadable = Vec::from_iter(status.shoots.iter().filter(|shoot| !shoot.readable_now));
+    if let Some(first) = unreadable.first() {
+        let names = Vec::from_iter(unreadable.iter().filter_map(|shoot| shoot.name.clone()));
+        all.push(notice!(
+            "Not all of {} can come back now: too few of its pieces are on the drives that answer. {}",
+            sample(&names),
+            first.remedy.clone().unwrap_or_default()
+        ));
+    }
+    all
+}
+
+/// The first step towards a safe library.
+fn remedy(status: &StatusDoc) -> Option<Notice> {
+    let concern = status.concerns.first()?;
+    let worst = status.shoots.iter().filter(|shoot| shoot.remedy.is_some()).max_by_key(|shoot| shoot.verdict);
+    let of_shoots = worst.and_then(|shoot| shoot.remedy.clone());
+    Some(of_shoots.unwrap_or_else(|| notice!("{}. For details: {}", public(&concern.summary), Step::Status)))
+}

@@ -1,0 +1,246 @@
+//! Carries out a confirmed plan, reserves room for the folders, and keeps the owner's next steps for `status`.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use safelight_common::notice::public;
+use safelight_common::units::{bytes, plain};
+use safelight_common::{
+    DEFAULT_TIMEOUT, Failure, Notice, Reporter, Signal, Step, notice, timing, wall_millis,
+};
+use safelight_core::event::Event;
+use safelight_core::recovery::{Fit, Predecessor};
+use safelight_engine::tasks::{Job, Next, Worker};
+use safelight_engine::workers::drives::{arrived_carriers, keep_carrier};
+use safelight_library::journal::lineage;
+use safelight_library::salvage::adopt::adopt_unknown_rolls;
+use safelight_library::store::with_store;
+use safelight_proto::id::NodeId;
+use safelight_proto::record::{Body, Lost};
+
+use super::document::{FolderDoc, FolderState};
+use crate::action::Action;
+use crate::app::App;
+use crate::recover::is_recovered;
+use crate::takeover::others::recall_stale;
+use crate::takeover::survey::{Answers, Survey, last_taken_over};
+use crate::takeover::{SHOWN_MS, Takeover};
+use crate::working::all_back::protect_again;
+use crate::working::resume;
+
+/// Members that can be reached have connected this long after the node started.
+const CONNECT_TIME: Duration = Duration::from_secs(5);
+/// The pause after a run is this many times as long as the run.
+const PAUSE_FACTOR: u32 = 20;
+
+pub(crate) struct RecoveryWorker(pub Arc<App>);
+
+impl Worker for RecoveryWorker {
+    const JOB: Job = Job { name: "recovery-plan", activity: "bringing back your old computer's folders" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        let engine = &self.0.engine;
+        vec![engine.core.changed(), engine.store.settings_changed(), &engine.volumes.changed]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let app = &self.0;
+        if !is_needed(app).await? {
+            app.engine.volumes.open().iter().for_each(|volume| volume.set_aside(0));
+            app.recovery.lock().steps.clear();
+            return Ok(Next::OnChange);
+        }
+        // Room is reserved at once, since repair does not wait for other members.
+        crate::takeover::survey::reserve_room(&app.library).await?;
+        await_members(app).await?;
+        carry_out(app).await?;
+        // No signal tells of a drive that is plugged in, or of room that is freed.
+        let is_confirmed = Answers::confirmed(&app.engine.store).is_some();
+        Ok(if is_confirmed { Next::soon() } else { Next::Within(timing().max_pause) })
+    }
+
+    fn pause(cost: Duration) -> Duration {
+        timing().pause(timing().batch, cost * PAUSE_FACTOR)
+    }
+}
+
+/// Whether a studio is being replaced, or was lost lately.
+async fn is_needed(app: &App) -> Result<bool, Failure> {
+    let store = &app.engine.store;
+    let has_no_predecessor = lineage(store, app.engine.me).len() == 1;
+    Ok(Answers::confirmed(store).is_some()
+        || last_taken_over(&app.library).is_some()
+        || (has_no_predecessor && crate::recover::is_recent(store))
+        || !lately_lost(app).await?.is_empty())
+}
+
+async fn lately_lost(app: &App) -> Result<Vec<NodeId>, Failure> {
+    let asked = app.engine.core.ask(|node| {
+        let members = node.manifest().members().iter().map(|(id, _)| *id);
+        let is_recent = |id: &NodeId| {
+            node.manifest().lost_at(id).is_some_and(|at| wall_millis() < at.millis() + SHOWN_MS)
+        };
+        members.filter(is_recent).collect()
+    });
+    Ok(asked.await?)
+}
+
+/// Just after the start every member seems silent.
+pub(super) async fn await_members(app: &App) -> Result<(), Failure> {
+    let left = CONNECT_TIME.saturating_sub(app.started.elapsed());
+    app.engine.core.until(left, |node| node.silent().next().is_none()).await?;
+    Ok(())
+}
+
+/// Does all that can be done of the confirmed plan now. Every step can be repeated.
+pub(super) async fn carry_out(app: &Arc<App>) -> Result<(), Failure> {
+    let _alone = app.recovering.lock().await;
+    let confirmed = Answers::confirmed(&app.engine.store);
+    if let Some(answers) = &confirmed {
+        let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
+        adopt_unknown_rolls(&app.library, &reporter).await?;
+        take_over(app, answers, &reporter).await?;
+        let survey = Survey::take(&app.library, answers).await?;
+        survey.reserve_room();
+        give_up(app, &survey, answers).await?;
+        start_folders(app, &survey, answers, &reporter).await?;
+    }
+    let answers = Answers::confirmed(&app.engine.store).unwrap_or_default();
+    let survey = Survey::take(&app.library, &answers).await?;
+    let folders = FolderDoc::all(app, &survey, &answers);
+    let mut steps = match confirmed {
+        Some(_) => open_steps(&survey, &folders),
+        None => Vec::from_iter(invitation(app, &survey, &folders)),
+    };
+    if confirmed.is_some() || last_taken_over(&app.library).is_some() {
+        let reserved = survey.reserve_room();
+        steps.extend(note_on_room(app, reserved).await?);
+    }
+    steps.extend(orphaned_folders(app, &survey).await?);
+    let is_open = |folder: &FolderDoc| {
+        matches!(folder.state, FolderState::NoDrive | FolderState::NoRoom | FolderState::Restoring)
+            || (folder.state == FolderState::Planned && !folder.is_protected)
+    };
+    // A computer that still answers may bring more work, until the move from it is over.
+    let is_moving = survey.predecessor().is_some_and(|old| old.answers);
+    if confirmed.is_some() && !is_moving && !folders.iter().any(is_open) {
+        let done = answers.clone();
+        let forget = move |stored: &mut Option<Answers>| drop(stored.take_if(|stored| *stored == done));
+        with_store(&app.engine, |store| Answers::change(store, forget)).await?;
+    }
+    app.recovery.lock().steps = steps;
+    Ok(())
+}
+
+async fn take_over(app: &Arc<App>, answers: &Answers, reporter: &Reporter) -> Result<(), Failure> {
+    let Some(studio) = answers.replaces.map(NodeId) else { return Ok(()) };
+    let is_taken_over = lineage(&app.engine.store, app.engine.me).contains(&studio);
+    // The owner may have worked on the old computer since the first takeover.
+    let has_later_work = answers.started.is_empty()
+        && !answers.destinations.is_empty()
+        && app.engine.core.ask(move |node| node.is_near(&studio)).await?;
+    if is_taken_over && !has_later_work {
+        return Ok(());
+    }
+    let takeover = Takeover { studio: Some(studio.to_string()), ..Takeover::default() };
+    match Box::pin(takeover.perform(app, reporter)).await {
+        Err(failure) if failure.code != "no-set-up" => Err(failure),
+        _ => Ok(()),
+    }
+}
+
+/// Declares the computers lost, once. One that answers by now stays, and is not given up when it is next switched off.
+async fn give_up(app: &Arc<App>, survey: &Survey, answers: &Answers) -> Result<(), Failure> {
+    if answers.gone.is_empty() {
+        return Ok(());
+    }
+    // Repair needs a drive in place of the old studio's.
+    for carrier in app.engine.core.ask(arrived_carriers).await? {
+        keep_carrier(&app.engine, carrier).await?;
+    }
+    let gone = Vec::from_iter(survey.plan.gives_up.iter().copied().filter(|id| answers.gone.contains(&id.0)));
+    let records = gone.iter().map(|node| Body::Lost(Lost { node: *node, lost: true })).collect();
+    app.engine.core.settle(Event::Say(records)).await?;
+    recall_stale(&app.engine, &gone).await?;
+    change(app, |answers| answers.gone.clear()).await
+}
+
+/// Protects each folder that has a place by now, and starts its restore. The restores run side by side.
+async fn start_folders(
+    app: &Arc<App>,
+    survey: &Survey,
+    answers: &Answers,
+    reporter: &Reporter,
+) -> Result<(), Failure> {
+    let mut outcome = Ok(());
+    for step in survey.plan.folders.iter().filter(|step| step.fit == Fit::Fits) {
+        let folder = &survey.folders[step.folder];
+        let path = folder.former.path.clone();
+        let is_due = !answers.started.contains(&path) && !answers.skipped.contains(&path);
+        let Some(to) = folder.destination.clone().filter(|_| is_due) else { continue };
+        match Box::pin(protect_again(app, folder.former.clone(), to.into(), reporter)).await {
+            Ok(protected) => {
+                resume::start(app, &protected).await;
+                change(app, |answers| _ = answers.started.insert(path)).await?;
+            }
+            Err(failure) => outcome = Err(failure),
+        }
+    }
+    outcome
+}
+
+async fn change(app: &App, change: impl FnOnce(&mut Answers) + Send + 'static) -> Result<(), Failure> {
+    with_store(&app.engine, |store| Answers::change(store, |stored| stored.as_mut().map_or((), change))).await
+}
+
+fn open_steps(survey: &Survey, folders: &[FolderDoc]) -> Vec<Notice> {
+    // `status` already asks about the missing files of a protected folder.
+    let open = folders.iter().filter(|folder| !folder.is_protected || folder.state == FolderState::NoRoom);
+    open.filter_map(|folder| folder.next_step(survey.predecessor())).collect()
+}
+
+/// Points to a plan that the owner has not confirmed yet.
+fn invitation(app: &App, survey: &Survey, folders: &[FolderDoc]) -> Option<Notice> {
+    if matches!(survey.plan.replaces, Predecessor::Unclear(_)) && is_recovered(&app.engine.store) {
+        return Some(notice!(
+            "recovery-undecided",
+            "Your old computer's folders and settings are not back yet, because several computers do not answer. Say which \
+             of them this one replaces: {}",
+            Step::Takeover
+        ));
+    }
+    let old =
+        survey.predecessor().filter(|old| !old.answers && last_taken_over(&app.library) == Some(old.id))?;
+    folders.iter().any(|folder| !folder.is_protected && folder.files > 0).then(|| {
+        notice!(
+            "recovery-unconfirmed",
+            "The folders of {} are not back yet. To restore them all: {}",
+            public(&plain(&old.name)),
+            Step::Replace { node: old.id.short() }
+        )
+    })
+}
+
+/// Explains why a drive takes no shards although it has free space.
+async fn note_on_room(app: &App, reserved: u64) -> Result<Option<Notice>, Failure> {
+    let is_short = app.engine.rooms().await?.values().any(|(_, room)| *room < reserved);
+    Ok(is_short.then(|| {
+        notice!(
+            "room-reserved",
+            "{} on this computer are kept free for your folders, and are not used for the backup.",
+            public(&bytes(reserved))
+        )
+    }))
+}
+
+/// One notice for each studio that was lost lately, and whose folders no computer has taken over.
+async fn orphaned_folders(app: &App, survey: &Survey) -> Result<Vec<Notice>, Failure> {
+    let own = lineage(&app.engine.store, app.engine.me);
+    let computers = &survey.situation.computers;
+    let has_successor = |id: &NodeId| {
+        own.contains(id) || computers.iter().flat_map(|one| &one.replaced).any(|(old, _)| old == id)
+    };
+    let lost = lately_lost(app).await?.into_iter().filter(|id| !has_successor(id));
+    let orphaned = lost.filter_map(|id| survey.computer(id)).filter(|computer| computer.has_folders);
+    Ok(orphaned.map(|computer| crate::lost::folders_left(computer.id, &computer.name)).collect())
+}
