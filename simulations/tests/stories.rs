@@ -81,6 +81,22 @@ fn where_originals_count_the_shards_alone_survive_a_fire() {
     }
 }
 
+#[test]
+fn recoveries_that_are_interrupted_repeated_and_overlapped_end_well() {
+    let (_, scenario) = load("recoveries");
+    let mut timelines = Vec::new();
+    for seed in 1..=12 {
+        let outcome = play(&scenario.story(seed), None, true);
+        assert_eq!(outcome.violations, [], "seed {seed}");
+        timelines.push(outcome.timeline);
+    }
+    let count = |timeline: &[String], text| timeline.iter().filter(|line| line.contains(text)).count();
+    let exceeds = |more, than| timelines.iter().any(|lines| count(lines, more) > count(lines, than));
+    assert!(exceeds("recovers for", "burns down"), "no two recoveries overlap");
+    assert!(exceeds("confirms its plan", "recovers for"), "no plan is confirmed twice");
+    assert!(timelines.iter().any(|lines| count(lines, "is switched off") > 0), "no recovery is interrupted");
+}
+
 /// The first checker that finds something in `bucket-thief.toml` with these changes to its text.
 fn bucket_thief_with(changes: &[(&str, &str)]) -> Option<&'static str> {
     let mut text = include_str!("../scenarios/bucket-thief.toml").to_owned();
@@ -197,10 +213,13 @@ fn the_same_seed_has_the_same_trace() {
 fn seeds_only_add_to_the_stories_that_were_kept() {
     let (_, plain) = load("plain");
     let (_, declared) = load("declared");
+    let (_, lived) = load("lived");
     let mut buckets = 0;
     let mut sleepers = 0;
     for seed in 1..=60 {
         let mut drawn = story::draw(seed);
+        drawn.acts.retain(|act| !matches!(act.what, What::Recovery(_)));
+        assert_eq!(format!("{drawn:?}"), format!("{:?}", lived.story(seed)));
         drawn.acts.retain(|act| !matches!(act.what, What::Life(_) | What::Deed(Deed::Rule(_))));
         assert_eq!(format!("{drawn:?}"), format!("{:?}", declared.story(seed)));
         buckets += usize::from(drawn.places.pop_if(|place| place.bucket.is_some()).is_some());

@@ -169,7 +169,7 @@ fn all_committed_scenarios_make_sense() {
 
 #[test]
 fn what_is_not_said_is_drawn() {
-    let adds = r#"adds = ["bucket", "sleep", "daily-life"]"#;
+    let adds = r#"adds = ["bucket", "sleep", "daily-life", "recoveries"]"#;
     let empty = Scenario::parse(Path::new("x.toml"), adds).expect("nothing else has to be said");
     let (drawn, told) = (crate::story::draw(7), empty.story(7));
     assert_eq!(format!("{:?}", drawn.acts), format!("{:?}", told.acts));

@@ -6,6 +6,7 @@ use safelight_core::world::{DAY, HOUR, MAX_TICK_GAP_MS, SECOND};
 use safelight_proto::vocabulary::{Media, Role};
 
 use super::life::add_daily_life;
+use super::recovery::add_recoveries;
 use super::{Act, FAULTS, Fault, Load, Place, Story, Tended, What};
 use crate::checkers::expect::Expect;
 
@@ -22,6 +23,7 @@ pub enum Addition {
     Bucket,
     Sleep,
     DailyLife,
+    Recoveries,
 }
 
 impl Addition {
@@ -31,6 +33,7 @@ impl Addition {
             Self::Bucket => add_bucket(story),
             Self::Sleep => add_sleep(story),
             Self::DailyLife => add_daily_life(story),
+            Self::Recoveries => add_recoveries(story),
         }
     }
 }
@@ -38,7 +41,7 @@ impl Addition {
 /// The story of a seed, with all additions.
 pub fn draw(seed: u64) -> Story {
     let mut story = draw_with(seed, None, None);
-    for addition in [Addition::Bucket, Addition::Sleep, Addition::DailyLife] {
+    for addition in [Addition::Bucket, Addition::Sleep, Addition::DailyLife, Addition::Recoveries] {
         addition.add_to(&mut story);
     }
     story.acts.sort_by_key(|act| (act.at, act.salt));

@@ -135,8 +135,16 @@ impl Simulation {
         wanted.into_iter().all(|(roll, _)| self.book.is_readable(*roll, left()))
     }
 
-    /// What the machines hold on their drives, and what they alone know.
+    /// Whether the library survives the loss of these machines, and keeps a studio.
     pub(super) fn spared(&self, machines: &BTreeSet<usize>) -> bool {
+        let lost = self.with_buckets(machines);
+        let is_studio = |m: &usize| self.machines[*m].role == Role::Studio && !self.machines[*m].stolen;
+        let mut rest = (0..self.machines.len()).filter(|m| !lost.contains(m) && self.node(*m).is_some());
+        rest.any(|m| is_studio(&m)) && self.is_survivable(machines)
+    }
+
+    /// Whether the other machines have enough shards, and know all that these know.
+    pub(super) fn is_survivable(&self, machines: &BTreeSet<usize>) -> bool {
         let machines = &self.with_buckets(machines);
         // Drives that are unplugged will be back there.
         let hangs_there = |drive: &&Drive| {
@@ -156,7 +164,6 @@ impl Simulation {
             })
         };
         let acknowledged = self.book.rolls.iter().filter(|(_, entry)| entry.acknowledged.is_some());
-        let studio = rest.iter().any(|m| self.machines[*m].role == Role::Studio && !self.machines[*m].stolen);
         // Two whom only these have heard of would never find each other, unless people introduce them.
         let knows = |a: usize, b: usize| {
             let members = self.node(a).map(|node| node.manifest().members());
@@ -164,8 +171,7 @@ impl Simulation {
         };
         let acquainted =
             |m: &usize| rest.iter().any(|other| other != m && (knows(*m, *other) || knows(*other, *m)));
-        studio
-            && rest.iter().all(acquainted)
+        rest.iter().all(acquainted)
             && rest.len() >= 2
             && self.survives(&lost)
             && acknowledged.into_iter().all(|(roll, _)| known(roll))
@@ -250,7 +256,7 @@ impl Simulation {
         Some(sequel)
     }
 
-    fn machines_at(&self, site: &Site) -> BTreeSet<usize> {
+    pub(super) fn machines_at(&self, site: &Site) -> BTreeSet<usize> {
         let there = |m: &usize| {
             let machine = &self.machines[*m];
             machine.real_place() == site && !machine.stolen && !matches!(machine.power, Power::Gone)

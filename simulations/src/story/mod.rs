@@ -11,6 +11,7 @@ mod life;
 mod mending;
 mod people;
 mod play;
+mod recovery;
 mod rescue;
 pub mod script;
 mod thief;
@@ -25,6 +26,7 @@ use safelight_proto::vocabulary::{Media, Role};
 pub use draw::{Addition, draw, draw_with};
 pub use life::Life;
 pub use play::{Outcome, follow, play};
+pub use recovery::Recovery;
 
 use crate::checkers::expect::Expect;
 use script::Deed;
@@ -145,6 +147,8 @@ pub enum What {
     Fault(Fault),
     /// Part of the daily life in a studio.
     Life(Life),
+    /// A fire at a studio, or a step of the recovery from it.
+    Recovery(Recovery),
     /// What a scenario lays down.
     Deed(Deed),
 }

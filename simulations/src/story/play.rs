@@ -7,7 +7,7 @@ use safelight_core::world::{DAY, HOUR, SECOND};
 use safelight_proto::id::RollId;
 
 use super::faults::Sequel;
-use super::{Act, Fault, Story, What};
+use super::{Act, Fault, Recovery, Story, What};
 use crate::caught::caught;
 use crate::checkers::Violation;
 use crate::checkers::simulation::Simulation;
@@ -171,6 +171,10 @@ impl<'a> Play<'a> {
             What::Life(life) => {
                 let sequel = world.live(&life, &mut dice);
                 self.follow(None, sequel, &mut dice)
+            }
+            What::Recovery(step) => {
+                let sequel = world.recover(step, &mut dice);
+                self.follow(matches!(step, Recovery::Fire { .. }).then_some("studio-fire"), sequel, &mut dice)
             }
             What::Deed(deed) => {
                 let sequel = world.do_deed(&deed, &mut dice);

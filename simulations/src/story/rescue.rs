@@ -79,7 +79,13 @@ impl Simulation {
         Record::sign(self.library, Hlc::at(EPOCH + self.now), body, &self.authority)
     }
 
-    fn stand_at_the_door(&mut self, studio: usize, survivor: usize, admission: &Record, known: &[Record]) {
+    pub(super) fn stand_at_the_door(
+        &mut self,
+        studio: usize,
+        survivor: usize,
+        admission: &Record,
+        known: &[Record],
+    ) {
         let (from, name) = (self.machines[studio].id, self.machines[studio].name.clone());
         let request = JoinRequest {
             library: self.library,
