@@ -68,6 +68,7 @@ mod plan;
 mod planning;
 mod ransomware;
 mod readings;
+mod recovery;
 mod released;
 mod remainder;
 mod removal;

@@ -148,3 +148,19 @@ fn undo_a_theft(before: &[&str], after: &[&str]) {
     let back = cluster.restore_all("new", "back", &[]);
     compare(&back.join("Wedding"));
 }
+
+#[test]
+fn everything_comes_back_at_the_first_try_after_a_thief_has_removed_both_vaults() {
+    let (mut cluster, compare) = three_sites_with_a_wedding("30d");
+    let mut recover = cluster.recover_words("new", &cluster.address("friend"));
+    recover.extend(words!["--peer", cluster.address("cloud"), "--to", cluster.place("back")]);
+    recover.extend(cluster.volume_words("new", &["ssd"]));
+    // Only the friend itself learns of the second removal.
+    for vault in ["cloud", "friend"] {
+        cluster.ask("studio", &words!["remove", vault]).done();
+        cluster.until(vault, "it was shut out", |status| warns(status, "THIS COMPUTER WAS REMOVED"));
+    }
+    cluster.stop("studio");
+    cluster.ask("new", &recover).done();
+    compare(&cluster.place("back/Wedding"));
+}

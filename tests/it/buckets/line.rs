@@ -16,8 +16,7 @@ fn a_recovery_outlasts_a_cap_on_downloads() {
     let went = archive(&cluster, 2, 500_000);
     until_all_safe(&cluster, "studio");
     cluster.burn("studio");
-    // A plain restore gives up after four refusals.
-    let (first, mut refusals) = (cluster.place("back-new/Job 1/IMG.CR3"), 0..5);
+    let (first, mut refusals) = (cluster.place("back-new/Job 1/IMG.CR3"), 0..2);
     server.proxy.set(move |line| {
         (first.exists() && has(line, "GET /shards/") && refusals.next().is_some()).then_some(Fault::Refuse(
             403,
@@ -25,7 +24,9 @@ fn a_recovery_outlasts_a_cap_on_downloads() {
             "cap exceeded",
         ))
     });
-    recover(&cluster, &server, "new", &[]).done();
+    let recovered = recover(&cluster, &server, "new", &[]);
+    assert!(recovered.err.contains("has reached its download cap"), "{recovered:#?}");
+    recovered.done();
     assert_same(&went, &cluster.place("back-new"));
 }
 

@@ -190,3 +190,57 @@ fn a_computer_is_not_retired_with_the_backup_of_a_guest_that_its_data_folder_has
     fs::remove_dir_all(ben.place("Anna")).expect("deleted");
     ben.until("nas", "it may go", is_retired);
 }
+
+#[test]
+fn a_drive_that_is_carried_to_a_host_is_unloaded_into_the_guests_room() {
+    let (anna, _, ben) = anna_at_bens();
+    anna.ask("studio", &words!["config", "pause", "30d"]).done();
+    one(&anna.place("archive"), "B.CR3", 9, 2_000_000);
+    anna.ingest("studio", &anna.place("archive"), "Archive");
+    let usb = anna.place("carrier");
+    fs::create_dir(&usb).expect("made");
+    anna.ask("studio", &words!["volume", "add", format!("{},media=usb,site=colleague", usb.display())]).done();
+    anna.until("studio", "the drive is filled", |status| warns(status, "is ready with"));
+    anna.ask("studio", &words!["volume", "eject", usb]).done();
+    fs::rename(&usb, ben.place("carrier")).expect("carried");
+    ben.ask("studio", &words!["volume", "add", ben.place("carrier")]).done();
+    anna.until_safe("studio", "Archive");
+}
+
+#[test]
+fn a_host_at_a_place_of_the_same_name_can_be_given_another() {
+    let ((anna, _), (ben, _)) = (library("Anna"), library("Ben"));
+    let volume = format!("{},media=nas,capacity=50MB", ben.place("Anna").display());
+    let join = words!["join", anna.invite("studio"), "--name", "Ben", "--site", "studio", "--volume", volume];
+    ben.ask("studio", &join).done();
+    anna.until("studio", "it names the remedy", |status| warns(status, "safelight moved"));
+    anna.ask("studio", &words!["moved", "Ben"]).done();
+    anna.until_safe("studio", "Anna wedding");
+}
+
+#[test]
+fn a_hosts_recovery_names_its_guests() {
+    let (anna, _, mut ben) = anna_at_bens();
+    ben.join("friend", &["nas"]);
+    ben.until_safe("studio", "Ben wedding");
+    crate::lines::until_all_safe(&ben, "studio");
+    ben.burn("studio");
+    let recover = [ben.recover_words("new", &ben.address("friend")), ben.volume_words("new", &["ssd", "usb"])];
+    ben.ask("new", &recover.concat()).done();
+    ben.start("new");
+    ben.until("new", "it names the guest", |status| warns(status, "your guest Anna"));
+    drop(anna);
+}
+
+#[test]
+fn a_hosts_support_bundle_has_nothing_of_its_guests_computers() {
+    let (mut anna, _, ben) = anna_at_bens();
+    let nodes = anna.status("studio")["nodes"].clone();
+    let studio = column(&nodes, "name").iter().position(|name| name == "studio").expect("her computer");
+    disk::shards(&ben.place("Anna")).iter().for_each(|shard| disk::flip(shard));
+    anna.ask("studio", &words!["drill", "--without", "studio", "--timeout", "5s"]);
+    anna.kill("studio");
+    ben.ask("studio", &words!["support-bundle", ben.place("bundle.json")]).done();
+    let bundle = fs::read_to_string(ben.place("bundle.json")).expect("written");
+    assert!(!bundle.contains(&column(&nodes, "id")[studio][..8]), "{bundle}");
+}

@@ -1,0 +1,153 @@
+//! What the plan decides, and that one confirmation carries it out.
+
+use super::{after_a_fire, confirm, recover_words, start_and_wait_until_safe, state_of, work_at_the_studio};
+use crate::lines::until_all_safe;
+use crate::reused::recorded;
+use crate::support::moments::{state, until_moment};
+use crate::support::photos::one;
+use crate::support::{Cluster, assert_same, column, fs, tree, warns};
+use crate::words;
+
+#[test]
+fn one_command_restores_the_folder_protects_it_and_rebuilds_the_backup() {
+    let (mut cluster, work, files) = after_a_fire(100_000);
+    let plan = cluster.ask("new", &recover_words(&cluster, "new", &["--yes"])).done()["plan"].clone();
+    assert_eq!(plan["replaces"]["name"], "studio", "{plan:#}");
+    assert_eq!(column(&plan["folders"], "state"), ["back"]);
+    assert_eq!(plan["verdict"], "safe");
+    assert_same(&files, &work);
+
+    let status = start_and_wait_until_safe(&mut cluster, "new");
+    assert_eq!(state_of(&status, "studio"), "lost");
+    one(&work, "Baker/E.CR3", 1, 20_000);
+    until_moment(&cluster, "new", &work, &state(&work));
+}
+
+#[test]
+#[cfg(unix)]
+fn in_a_terminal_nothing_is_given_up_before_the_owner_agrees() {
+    use crate::support::terminal::Terminal;
+
+    let (mut cluster, work, files) = after_a_fire(20_000);
+    let mut terminal = Terminal::start(&cluster.home("new"), &recover_words(&cluster, "new", &[]));
+    terminal.until("Go ahead?");
+    assert!(terminal.screen().contains("This computer replaces studio"), "{}", terminal.screen());
+    terminal.enter("n");
+    assert_eq!(terminal.finish().0, Some(0));
+    cluster.start("new");
+    let status = cluster.until("new", "it points to the plan", |status| warns(status, "are not back yet"));
+    assert!(state_of(&status, "studio") != "lost" && !work.exists(), "{status:#}");
+
+    let mut terminal = Terminal::start(&cluster.home("new"), &words!["takeover"]);
+    terminal.until("Go ahead?");
+    terminal.enter("y");
+    let (code, screen) = terminal.finish();
+    assert!(code == Some(0) && screen.contains("Your library is safe again"), "{screen}");
+    assert_same(&files, &work);
+}
+
+#[test]
+fn a_closed_laptop_is_neither_replaced_nor_given_up() {
+    let mut cluster = Cluster::three_sites();
+    let (work, files) = work_at_the_studio(&cluster, 20_000);
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    cluster.until_online("friend", 4);
+    cluster.stop("laptop");
+    cluster.burn("studio");
+    fs::remove_dir_all(&work).expect("burnt");
+
+    let plan = cluster.ask("new", &recover_words(&cluster, "new", &["--yes"])).json()["plan"].clone();
+    assert_eq!(plan["replaces"]["name"], "studio", "{plan:#}");
+    assert_eq!(column(&plan["waits_for"], "name"), ["laptop"]);
+    assert_same(&files, &work);
+}
+
+#[test]
+fn a_surviving_studio_gets_the_same_plan() {
+    let mut cluster = Cluster::three_sites();
+    cluster.join_studio("laptop", &["ssd", "usb"]);
+    cluster.start("laptop");
+    cluster.until_online("studio", 4);
+    let (work, files) = work_at_the_studio(&cluster, 20_000);
+    cluster.burn("studio");
+    fs::remove_dir_all(&work).expect("burnt");
+    cluster.until_away("laptop", "studio");
+
+    cluster.ask("laptop", &words!["lost", "studio"]).done();
+    cluster.until("laptop", "it names the folders", |status| warns(status, "takeover"));
+    assert_eq!(confirm(&cluster, "laptop")["verdict"], "safe");
+    assert_same(&files, &work);
+}
+
+#[test]
+fn work_that_only_a_surviving_drive_has_comes_back_with_the_rest() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd", "hdd"]);
+    cluster.join("friend", &["nas"]);
+    cluster.until_online("studio", 2);
+    let (work, _) = work_at_the_studio(&cluster, 20_000);
+    cluster.kill("friend");
+    cluster.until_away("studio", "friend");
+    one(&work, "Clark/E.CR3", 2, 20_000);
+    recorded(&cluster, &work);
+    cluster.until("studio", "it is stored", |status| status["work"][0].is_null());
+    let files = tree(&work);
+    cluster.stop("studio");
+    fs::rename(cluster.volume("studio", "hdd"), cluster.volume("new", "hdd")).expect("it survives");
+    cluster.burn("studio");
+    fs::remove_dir_all(&work).expect("burnt");
+    cluster.start("friend");
+
+    cluster.ask("new", &recover_words(&cluster, "new", &["--yes"])).done();
+    assert_same(&files, &work);
+}
+
+#[test]
+fn a_folder_that_cannot_come_back_holds_up_no_other() {
+    let mut cluster = Cluster::three_sites();
+    let (work, files) = work_at_the_studio(&cluster, 20_000);
+    let exports = cluster.place("second disk/Exports");
+    one(&exports, "cover.tif", 3, 20_000);
+    cluster.ask("studio", &words!["watch", "add", exports, "--shoot", "Exports"]).done();
+    recorded(&cluster, &exports);
+    until_all_safe(&cluster, "studio");
+    cluster.burn("studio");
+    fs::remove_dir_all(&work).expect("burnt");
+    fs::remove_dir_all(cluster.place("second disk")).expect("burnt");
+    fs::write(cluster.place("second disk"), "no folder can be made here").expect("written");
+
+    let plan = cluster.ask("new", &recover_words(&cluster, "new", &["--yes"])).exit(3)["plan"].clone();
+    assert!(plan["next"].as_str().is_some_and(|next| next.contains("Exports")), "{plan:#}");
+    assert_same(&files, &work);
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn repair_leaves_room_for_the_folder() {
+    use crate::support::drive::system;
+
+    let mut cluster = Cluster::three_sites();
+    let (work, files) = work_at_the_studio(&cluster, 7_500_000);
+    cluster.burn("studio");
+    fs::remove_dir_all(&work).expect("burnt");
+    fs::create_dir(&work).expect("made");
+    let disk = cluster.place("disk");
+    fs::create_dir(&disk).expect("made");
+    let mount_point = disk.to_str().expect("UTF-8");
+    if let Err(why) = system("mount", &["-t", "tmpfs", "-o", "size=50M", "none", mount_point]) {
+        return crate::skip::skip(&["mount"], why);
+    }
+    let mut recover = cluster.recover_words("new", &cluster.address("friend"));
+    recover.extend(words!["--volume", format!("{mount_point}/backup,media=ssd")]);
+    cluster.ask("new", &recover).done();
+    cluster.start("new");
+    cluster.ask("new", &words!["lost", "studio"]).done();
+    cluster.until("new", "room is reserved", |status| warns(status, "kept free for your folders"));
+
+    cluster.ask("new", &words!["config", "working.folder", disk.join("Photos")]).done();
+    cluster.ask("new", &words!["working", "restore"]).done();
+    assert_same(&files, &disk.join("Photos"));
+    cluster.kill("new");
+    system("umount", &["-l", mount_point]).expect("unmounted");
+}

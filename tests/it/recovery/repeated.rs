@@ -1,0 +1,108 @@
+//! Recoveries that are interrupted or repeated, and cards that are taken in again.
+
+use super::{after_a_fire, recover_words, start_and_wait_until_safe, work_at_the_studio};
+use crate::lines::{set, until_all_safe};
+use crate::support::cluster::shoot_of;
+use crate::support::photos::{self, one};
+use crate::support::{Cluster, assert_same, disk, eventually, fs, tree, warns};
+use crate::words;
+
+#[test]
+fn the_plan_continues_after_a_kill_and_the_owners_work_stays() {
+    let (mut cluster, work, mut files) = after_a_fire(600_000);
+    ["friend", "cloud"].into_iter().for_each(|vault| set(&cluster, vault, "limit.up", "100kB"));
+    let job = cluster.begin("new", &recover_words(&cluster, "new", &["--yes"]));
+    let restored = || files.keys().find(|path| work.join(path).exists()).cloned();
+    let edited = eventually(|| restored().ok_or_else(|| job.said()));
+    job.kill();
+    assert!(files.keys().any(|path| !work.join(path).exists()), "the recovery was not interrupted");
+    fs::write(work.join(&edited), photos::noise(72, 9, 600_000)).expect("edited");
+    files.insert(edited.clone(), tree(&work)[&edited]);
+    ["friend", "cloud"].into_iter().for_each(|vault| set(&cluster, vault, "limit.up", "none"));
+
+    cluster.start("new");
+    eventually(|| files.keys().all(|path| work.join(path).exists()).then_some(()).ok_or("not all back".into()));
+    until_all_safe(&cluster, "new");
+    assert_same(&files, &work);
+}
+
+#[test]
+fn a_second_fire_is_recovered_in_the_same_way() {
+    let (mut cluster, work, _) = after_a_fire(20_000);
+    cluster.ask("new", &recover_words(&cluster, "new", &["--yes"])).done();
+    start_and_wait_until_safe(&mut cluster, "new");
+    one(&work, "Clark/E.CR3", 4, 20_000);
+    cluster.until_safe("new", "Clark");
+    until_all_safe(&cluster, "new");
+    let files = tree(&work);
+    cluster.burn("new");
+    fs::remove_dir_all(&work).expect("burnt");
+
+    let plan = cluster.ask("third", &recover_words(&cluster, "third", &["--yes"])).done()["plan"].clone();
+    assert_eq!(plan["replaces"]["name"], "new", "{plan:#}");
+    assert_same(&files, &work);
+}
+
+#[test]
+fn repeating_the_command_with_a_drive_that_turned_up_finishes_the_plan() {
+    let mut cluster = Cluster::three_sites();
+    let (work, files) = work_at_the_studio(&cluster, 600_000);
+    cluster.kill("studio");
+    let found = cluster.place("found");
+    fs::rename(cluster.volume("studio", "hdd"), &found).expect("it survives");
+    cluster.burn("studio");
+    cluster.burn("cloud");
+    fs::remove_dir_all(&work).expect("burnt");
+
+    let mut recover = recover_words(&cluster, "new", &["--yes", "--timeout", "5s"]);
+    let plan = cluster.ask("new", &recover).exit(3)["plan"].clone();
+    assert!(plan["next"].is_string(), "{plan:#}");
+    recover.extend(words!["--volume", format!("{},media=hdd", found.display())]);
+    cluster.ask("new", &recover);
+    assert_same(&files, &work);
+}
+
+#[test]
+fn a_card_whose_upload_burned_is_counted_once_and_engages_no_brake() {
+    let mut cluster = Cluster::three_sites();
+    let card = cluster.place("card");
+    set(&cluster, "studio", "limit.up", "20kB");
+    one(&card, "A.CR3", 5, 3_000_000);
+    cluster.ingest("studio", &card, "Baker");
+    cluster.until("friend", "it knows the shoot", |status| status["shoots"][0].is_object());
+    cluster.burn("studio");
+    cluster.ask("new", &recover_words(&cluster, "new", &["--yes"])).exit(3);
+    cluster.start("new");
+
+    cluster.ingest("new", &card, "Baker");
+    cluster.until("new", "the photo counts once", |status| {
+        shoot_of(status, "Baker").is_some_and(|shoot| shoot["files"] == 1 && shoot["verdict"] == "safe")
+    });
+    for node in ["new", "friend", "cloud"] {
+        assert!(!warns(&cluster.status(node), "brake"), "{node}");
+    }
+}
+
+#[test]
+fn a_vault_stores_a_repeated_card_once_even_after_a_restart() {
+    let mut cluster = Cluster::three_sites();
+    let card = cluster.place("card");
+    one(&card, "A.CR3", 6, 1_000_000);
+    cluster.ingest("friend", &card, "Iceland");
+    cluster.until_safe("studio", "Iceland");
+    let nas = cluster.volume("friend", "nas");
+    let stored = || disk::shards(&nas).iter().map(|shard| shard.metadata().expect("there").len()).sum::<u64>();
+    let before = stored();
+    cluster.stop("friend");
+    cluster.start("friend");
+    cluster.introduce("friend", "studio");
+    cluster.until_online("friend", 3);
+
+    let files = one(&card, "B.CR3", 7, 20_000);
+    cluster.ingest("friend", &card, "Iceland");
+    cluster.until("studio", "each photo counts once", |status| {
+        shoot_of(status, "Iceland").is_some_and(|shoot| shoot["files"] == 2 && shoot["verdict"] == "safe")
+    });
+    assert!(stored() < before * 3 / 2, "{before} bytes have become {}", stored());
+    assert_same(&files, &cluster.restore_all("studio", "back", &[]).join("Iceland"));
+}
