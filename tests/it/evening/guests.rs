@@ -199,7 +199,8 @@ fn a_drive_that_is_carried_to_a_host_is_unloaded_into_the_guests_room() {
     anna.ingest("studio", &anna.place("archive"), "Archive");
     let usb = anna.place("carrier");
     fs::create_dir(&usb).expect("made");
-    anna.ask("studio", &words!["volume", "add", format!("{},media=usb,site=colleague", usb.display())]).done();
+    anna.ask("studio", &words!["volume", "add", format!("{},media=usb,site=colleague", usb.display())])
+        .done();
     anna.until("studio", "the drive is filled", |status| warns(status, "is ready with"));
     anna.ask("studio", &words!["volume", "eject", usb]).done();
     fs::rename(&usb, ben.place("carrier")).expect("carried");
@@ -225,7 +226,8 @@ fn a_hosts_recovery_names_its_guests() {
     ben.until_safe("studio", "Ben wedding");
     crate::lines::until_all_safe(&ben, "studio");
     ben.burn("studio");
-    let recover = [ben.recover_words("new", &ben.address("friend")), ben.volume_words("new", &["ssd", "usb"])];
+    let recover =
+        [ben.recover_words("new", &ben.address("friend")), ben.volume_words("new", &["ssd", "usb"])];
     ben.ask("new", &recover.concat()).done();
     ben.start("new");
     ben.until("new", "it names the guest", |status| warns(status, "your guest Anna"));

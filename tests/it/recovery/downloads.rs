@@ -9,7 +9,8 @@ use crate::support::{Cluster, Seeded, assert_same, disk, fs, photos};
 use crate::words;
 
 const ALLOWED_PERCENT: u64 = 115;
-const FILE_BYTES: usize = 4_000_000;
+/// Large enough that the other files which a vault reads do not count for much.
+const FILE_BYTES: usize = 12_000_000;
 const VAULTS: [(&str, &str); 3] = [("friend", "nas"), ("cloud", "cloud"), ("parents", "usb")];
 
 /// `SAFELIGHT_SEED` plays one further seed in place of the usual ones.
@@ -24,7 +25,8 @@ fn seeds(usual: u64) -> Vec<u64> {
 fn bytes_read(cluster: &mut Cluster, nodes: &[(&str, &str)]) -> u64 {
     let mut total = 0;
     for (node, _) in nodes {
-        let counters = fs::read_to_string(format!("/proc/{}/io", cluster.process(node).id())).expect("readable");
+        let counters =
+            fs::read_to_string(format!("/proc/{}/io", cluster.process(node).id())).expect("readable");
         let read = counters.lines().find_map(|line| line.strip_prefix("rchar: ")).expect("a counter");
         total += read.parse::<u64>().expect("a number");
     }
@@ -95,7 +97,7 @@ fn only_the_servers_part_goes_up_while_a_nas_is_filled_at_home() {
             cluster.start(node);
         }
         cluster.until_online("studio", 3);
-        let files = archive(&cluster, 2 + random.below(3), FILE_BYTES);
+        let files = archive(&cluster, 2 + random.below(3), FILE_BYTES / 3);
         let least = photos::bytes(&files) / 2;
         let nas = cluster.volume("friend", "nas");
         cluster.until("studio", "the NAS is filled", |_| stored_bytes(&nas) >= least);

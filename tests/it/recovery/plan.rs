@@ -91,7 +91,6 @@ fn work_that_only_a_surviving_drive_has_comes_back_with_the_rest() {
     cluster.until_away("studio", "friend");
     one(&work, "Clark/E.CR3", 2, 20_000);
     recorded(&cluster, &work);
-    cluster.until("studio", "it is stored", |status| status["work"][0].is_null());
     let files = tree(&work);
     cluster.stop("studio");
     fs::rename(cluster.volume("studio", "hdd"), cluster.volume("new", "hdd")).expect("it survives");

@@ -21,7 +21,9 @@ fn the_plan_continues_after_a_kill_and_the_owners_work_stays() {
     ["friend", "cloud"].into_iter().for_each(|vault| set(&cluster, vault, "limit.up", "none"));
 
     cluster.start("new");
-    eventually(|| files.keys().all(|path| work.join(path).exists()).then_some(()).ok_or("not all back".into()));
+    eventually(|| {
+        files.keys().all(|path| work.join(path).exists()).then_some(()).ok_or("not all back".into())
+    });
     until_all_safe(&cluster, "new");
     assert_same(&files, &work);
 }
@@ -91,7 +93,8 @@ fn a_vault_stores_a_repeated_card_once_even_after_a_restart() {
     cluster.ingest("friend", &card, "Iceland");
     cluster.until_safe("studio", "Iceland");
     let nas = cluster.volume("friend", "nas");
-    let stored = || disk::shards(&nas).iter().map(|shard| shard.metadata().expect("there").len()).sum::<u64>();
+    let stored =
+        || disk::shards(&nas).iter().map(|shard| shard.metadata().expect("there").len()).sum::<u64>();
     let before = stored();
     cluster.stop("friend");
     cluster.start("friend");
@@ -105,4 +108,19 @@ fn a_vault_stores_a_repeated_card_once_even_after_a_restart() {
     });
     assert!(stored() < before * 3 / 2, "{before} bytes have become {}", stored());
     assert_same(&files, &cluster.restore_all("studio", "back", &[]).join("Iceland"));
+}
+
+#[test]
+fn the_plan_names_a_place_that_is_off_and_continues_when_it_answers() {
+    let (mut cluster, work, files) = after_a_fire(600_000);
+    cluster.stop("cloud");
+    let recover = recover_words(&cluster, "new", &["--yes", "--timeout", "5s"]);
+    let plan = cluster.ask("new", &recover).exit(3)["plan"].clone();
+    assert!(plan["next"].as_str().is_some_and(|next| next.contains("cloud")), "{plan:#}");
+
+    cluster.start("new");
+    cluster.start("cloud");
+    cluster.introduce("cloud", "new");
+    eventually(|| (photos::differences(&files, &work).is_empty()).then_some(()).ok_or("not all back".into()));
+    until_all_safe(&cluster, "new");
 }

@@ -362,7 +362,7 @@ async fn hear(engine: &Arc<Engine>, peers: &[NodeId], reporter: &Reporter) -> Re
             )
         };
         let (heard, records, missing) = engine.core.ask(look).await?;
-        if heard && (missing == 0 || quiet.elapsed() >= CATALOGS) {
+        if heard && (missing == 0 || quiet.elapsed() >= CATALOGS.min(reporter.patience())) {
             return Ok(());
         }
         // As long as something comes in there is no reason to give up.

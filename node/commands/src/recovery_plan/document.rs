@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::app::App;
 use crate::overview::document::StatusDoc;
+use crate::overview::volumes::VolumeState;
 use crate::status::{Shoots, snapshot};
 use crate::takeover::survey::{Answers, Located, Survey};
 use crate::takeover::{TakeoverDoc, guests};
@@ -286,10 +287,21 @@ fn obstacles(app: &App, survey: &Survey, status: &StatusDoc) -> Vec<Notice> {
     let unreadable = Vec::from_iter(status.shoots.iter().filter(|shoot| !shoot.readable_now));
     if let Some(first) = unreadable.first() {
         let names = Vec::from_iter(unreadable.iter().filter_map(|shoot| shoot.name.clone()));
+        // The verdict's remedy would ask for the computers that the plan gives up.
+        let is_a_drive_missing = status.volumes.iter().any(|volume| {
+            volume.state == VolumeState::Unavailable
+                && survey.plan.gives_up.iter().all(|id| id.to_string() != volume.node)
+        });
+        let remedy = match first.remedy.clone() {
+            Some(remedy) if is_a_drive_missing || !survey.plan.waits_for.is_empty() => remedy,
+            _ => notice!(
+                "If a backup drive has survived, add it. Otherwise take those photos in again from their cards."
+            ),
+        };
         all.push(notice!(
             "Not all of {} can come back now: too few of its pieces are on the drives that answer. {}",
             sample(&names),
-            first.remedy.clone().unwrap_or_default()
+            remedy
         ));
     }
     all

@@ -8,6 +8,7 @@ use safelight_common::{Failure, Outcome, Progress, Reporter, Verdict, timing};
 use super::document::RecoveryDoc;
 use super::worker;
 use crate::app::App;
+use crate::overview::nodes::NodeState;
 use crate::status::{Shoots, snapshot};
 use crate::takeover::survey::{Answers, Survey};
 use crate::working::resume;
@@ -16,18 +17,43 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 pub(super) async fn until_done(app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<RecoveryDoc>, Failure> {
     let skipped = Answers::confirmed(&app.engine.store).unwrap_or_default().skipped;
-    while resume::is_filling_any(app) && !reporter.is_cancelled() {
-        reporter.progress(app.recovery.lock().progress());
-        app.recovery.lock().notices.drain(..).for_each(|notice| reporter.notice(notice));
-        tokio::time::sleep(POLL_INTERVAL).await;
+    if until_restored(app, reporter).await? {
+        until_settled(app, reporter).await?;
     }
-    app.recovery.lock().notices.drain(..).for_each(|notice| reporter.notice(notice));
-    until_settled(app, reporter).await?;
     worker::carry_out(app).await?;
     let answers = Answers::confirmed(&app.engine.store).unwrap_or(Answers { skipped, ..Answers::default() });
     let survey = Survey::take(&app.library, &answers).await?;
     let document = RecoveryDoc::of(app, &survey, &answers).await?;
     Ok(Outcome::judged(document.verdict.is_safe() && document.has_all_folders(), document))
+}
+
+/// Follows the restores. Returns `false` if they are stuck on a computer that has never answered, which the owner has to turn on.
+async fn until_restored(app: &Arc<App>, reporter: &Reporter) -> Result<bool, Failure> {
+    let mut bytes_done = 0;
+    let mut last_change = Instant::now();
+    loop {
+        let is_over = !resume::is_filling_any(app) || reporter.is_cancelled();
+        app.recovery.lock().notices.drain(..).for_each(|notice| reporter.notice(notice));
+        if is_over {
+            return Ok(true);
+        }
+        let progress = app.recovery.lock().progress();
+        if progress.bytes_done != bytes_done || progress.note.is_none() {
+            bytes_done = progress.bytes_done;
+            last_change = Instant::now();
+        }
+        reporter.progress(progress);
+        if last_change.elapsed() > reporter.patience() {
+            let status = snapshot(app, Shoots::All).await?;
+            if status.nodes.iter().any(|node| node.state == NodeState::Unseen)
+                && status.shoots.iter().any(|shoot| !shoot.readable_now)
+            {
+                return Ok(false);
+            }
+            last_change = Instant::now();
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
 }
 
 /// Returns once the library is safe, or has stopped getting better.

@@ -117,9 +117,15 @@ pub(super) async fn carry_out(app: &Arc<App>) -> Result<(), Failure> {
         steps.extend(note_on_room(app, reserved).await?);
     }
     steps.extend(orphaned_folders(app, &survey).await?);
-    let is_open = |folder: &FolderDoc| {
-        matches!(folder.state, FolderState::NoDrive | FolderState::NoRoom | FolderState::Restoring)
-            || (folder.state == FolderState::Planned && !folder.is_protected)
+    let drives = answering_drives(app).await?;
+    let is_open = |folder: &FolderDoc| match folder.state {
+        FolderState::NoDrive | FolderState::NoRoom | FolderState::Restoring => true,
+        FolderState::Planned => {
+            !folder.is_protected
+                || !survey.plan.waits_for.is_empty()
+                || is_due(&answers, &folder.path, folder.missing_files, drives)
+        }
+        FolderState::Back | FolderState::Skipped => false,
     };
     // A computer that still answers may bring more work, until the move from it is over.
     let is_moving = survey.predecessor().is_some_and(|old| old.answers);
@@ -172,21 +178,36 @@ async fn start_folders(
     answers: &Answers,
     reporter: &Reporter,
 ) -> Result<(), Failure> {
+    let drives = answering_drives(app).await?;
     let mut outcome = Ok(());
     for step in survey.plan.folders.iter().filter(|step| step.fit == Fit::Fits) {
         let folder = &survey.folders[step.folder];
         let path = folder.former.path.clone();
-        let is_due = !answers.started.contains(&path) && !answers.skipped.contains(&path);
+        let is_due = is_due(answers, &path, folder.missing_files, drives)
+            && folder.destination.as_ref().is_some_and(|to| !resume::is_filling(app, to));
         let Some(to) = folder.destination.clone().filter(|_| is_due) else { continue };
         match Box::pin(protect_again(app, folder.former.clone(), to.into(), reporter)).await {
             Ok(protected) => {
                 resume::start(app, &protected).await;
-                change(app, |answers| _ = answers.started.insert(path)).await?;
+                change(app, move |answers| _ = answers.started.insert(path, drives)).await?;
             }
             Err(failure) => outcome = Err(failure),
         }
     }
     outcome
+}
+
+/// Whether a folder's restore has not begun, or has missed files which a further drive may have.
+fn is_due(answers: &Answers, path: &str, missing_files: u64, drives: usize) -> bool {
+    !answers.skipped.contains(path)
+        && answers.started.get(path).is_none_or(|before| missing_files > 0 && drives > *before)
+}
+
+async fn answering_drives(app: &App) -> Result<usize, Failure> {
+    let asked = app.engine.core.ask(|node| {
+        node.manifest().each_volume().filter(|(_, info)| node.answers(&info.volume)).count()
+    });
+    Ok(asked.await?)
 }
 
 async fn change(app: &App, change: impl FnOnce(&mut Answers) + Send + 'static) -> Result<(), Failure> {

@@ -20,7 +20,7 @@ pub(crate) struct Destinations {
 
 impl Destinations {
     pub fn find(system_drive: PathBuf) -> Self {
-        Self { home: home_folder(), mounts: mounted(), system_drive }
+        Self { home: home_folder().filter(|home| home.is_dir()), mounts: mounted(), system_drive }
     }
 
     /// `None` if the folder belongs on a drive that is not here. Catalogs store the paths of their photos, so the proposal is

@@ -18,6 +18,7 @@ use safelight_folders::view::latest;
 use safelight_library::Library;
 use safelight_library::checkout::drive::as_path;
 use safelight_library::checkout::folder::Folder;
+use safelight_library::checkout::origins::Bequest;
 use safelight_library::checkout::room_for_files;
 use safelight_library::journal::{histories, lineage};
 use safelight_platform::device::Space;
@@ -35,6 +36,8 @@ use super::folders::{FormerFolder, names};
 
 /// Nothing is measured before the first download, so times are estimated for 100 Mbit/s.
 pub(crate) const ASSUMED_BYTES_PER_SECOND: u64 = 12_500_000;
+/// Files take whole blocks, so a thirty-second more than their bytes is reserved.
+const FILE_SYSTEM_OVERHEAD_DIVISOR: u64 = 32;
 const CONFIRMED: &str = "recovery-plan";
 
 /// The owner's answers. Once she has confirmed them they are stored, and a restart continues with them.
@@ -48,8 +51,8 @@ pub(crate) struct Answers {
     pub destinations: BTreeMap<String, RawPath>,
     /// The old paths of the folders that are not to come back now.
     pub skipped: BTreeSet<String>,
-    /// The old paths of the folders whose restore has begun.
-    pub started: BTreeSet<String>,
+    /// The old paths of the folders whose restore has begun, each with the number of drives that answered then.
+    pub started: BTreeMap<String, usize>,
 }
 
 impl Answers {
@@ -126,7 +129,7 @@ impl Survey {
                 disk: folder.destination.as_deref().map(|path| disks.of(path)),
                 is_placed: folder.is_linked
                     || answers.destinations.contains_key(&folder.former.path)
-                    || answers.started.contains(&folder.former.path)
+                    || answers.started.contains_key(&folder.former.path)
                     || (Answers::confirmed(&library.engine.store).is_some() && folder.destination.is_none()),
             };
             let situation = Situation {
@@ -161,7 +164,9 @@ impl Survey {
     /// Keeps shards out of the room that the folders need. Returns the bytes that this holds back from backup volumes.
     pub fn reserve_room(&self) -> u64 {
         let reserved = |disk: &Disk| self.plan.reserved_bytes.get(disk).copied().unwrap_or(0);
-        self.volumes.iter().for_each(|(volume, disk)| volume.set_aside(reserved(disk)));
+        for (volume, disk) in &self.volumes {
+            volume.set_aside(reserved(disk) + reserved(disk) / FILE_SYSTEM_OVERHEAD_DIVISOR);
+        }
         BTreeSet::from_iter(self.volumes.iter().map(|(_, disk)| disk)).into_iter().map(reserved).sum()
     }
 }
@@ -235,11 +240,14 @@ fn locate_all(
             has_catalog: false,
             changed_ms: snapshot.map_or(0, |(_, mark)| mark.time_ms),
         };
-        match folder.destination.as_deref().filter(|_| is_linked).map(|here| Folder::at(library, here)) {
-            Some(here) => folder.measure_records(&here)?,
-            None => {
-                snapshot.map_or(Ok(()), |(history, mark)| folder.measure_snapshot(store, history, *mark))?
-            }
+        if let Some(here) = folder.destination.clone().filter(|_| is_linked) {
+            folder.measure_records(&Folder::at(library, &here))?;
+        }
+        // A folder that was protected a moment ago has not inherited the old one's records yet.
+        let watched = folder.destination.as_deref().filter(|_| folder.former.shoot.is_some());
+        let has_inherited = is_linked && (folder.files > 0 || Bequest::of(store, watched).is_none());
+        if let Some((history, mark)) = snapshot.filter(|_| !has_inherited) {
+            folder.measure_snapshot(store, history, *mark)?;
         }
         all.push(folder);
     }

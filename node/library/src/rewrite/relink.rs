@@ -19,6 +19,7 @@ use super::{shoot_for_replacement, store_list};
 use crate::catalogs::local_catalogs_by_id;
 use crate::deletions::CHANGE_LOCK;
 use crate::lookup::twins::twins;
+use crate::shoots::list_shoots;
 
 /// Mends the list of `old` as far as possible. `lost` are the rolls that it needs and that are beyond repair.
 pub async fn relink(engine: &Arc<Engine>, old: &Roll, lost: &BTreeSet<RollId>) -> Result<(), Failure> {
@@ -38,13 +39,16 @@ pub async fn relink(engine: &Arc<Engine>, old: &Roll, lost: &BTreeSet<RollId>) -
         .iter()
         .map(|(place, entry)| (*place, entry.details.moved_from.unwrap_or((id, *place))))
         .collect();
-    drop_taken_in_again(engine, old, list.ingested_ms, &broken).await?;
     let hidden = drop_erased(engine, old.clone(), origins).await?;
     let wanted: Vec<&Entry> =
         broken.iter().filter(|(place, _)| !hidden.contains(place)).map(|(_, entry)| *entry).collect();
     let left_out: BTreeSet<u32> =
         broken.iter().map(|(place, _)| *place).filter(|place| hidden.contains(place)).collect();
     let found = substitutes(engine, &wanted, lost).await?;
+    if !found.is_empty() && drop_taken_in_again(engine, old, list.ingested_ms, &broken).await? {
+        // The next run mends what is left.
+        return Ok(());
+    }
     let is_mended = |entry: &&Entry| found.contains_key(&entry.hash);
     let helps = wanted.is_empty() || wanted.iter().any(is_mended);
     if !helps || hidden.len() == list.entries.len() {
@@ -66,21 +70,23 @@ fn needs_any(entry: &Entry, rolls: &BTreeSet<RollId>) -> bool {
 }
 
 /// Deletes the `broken` entries of `old` whose files were taken into the same shoot again later, under the same name. Mending
-/// them would make the shoot count each of those files twice.
+/// them would make the shoot count each of those files twice. Returns whether there were any.
 async fn drop_taken_in_again(
     engine: &Arc<Engine>,
     old: &Roll,
     ingested_ms: u64,
     broken: &[(u32, &Entry)],
-) -> Result<(), Failure> {
+) -> Result<bool, Failure> {
     let _one = CHANGE_LOCK.lock().await;
-    let (id, shoot) = (old.roll, old.shoot);
+    let id = old.roll;
+    // Computers that met the shoot's name apart gave it different ids.
+    let shoots = list_shoots(engine).await?;
+    let Some(shoot) = shoots.into_iter().find(|shoot| shoot.ids.contains(&old.shoot)) else {
+        return Ok(false);
+    };
     let asked = engine.core.ask(move |node| {
-        let manifest = node.manifest();
-        let rolls = manifest.rolls().map(|(roll, _)| roll);
-        let intact = rolls
-            .filter(|roll| roll.shoot == shoot && manifest.is_shown(roll) && is_intact(node, &roll.roll));
-        intact.map(|roll| (roll.roll, manifest.hidden(roll))).collect()
+        let intact = shoot.rolls.iter().filter(|roll| is_intact(node, &roll.roll));
+        intact.map(|roll| (roll.roll, node.manifest().hidden(roll))).collect()
     });
     let hidden: BTreeMap<RollId, BTreeSet<u32>> = asked.await?;
     let lists = local_catalogs_by_id(engine, hidden.keys().copied().collect()).await?;
@@ -96,8 +102,9 @@ async fn drop_taken_in_again(
         let places = &places - &node.manifest().hidden(&old);
         (!places.is_empty()).then(|| node.manifest().deleting(&[(id, places)].into()))
     });
-    let Some(records) = asked.await? else { return Ok(()) };
-    Ok(engine.core.settle(Event::Say(records.into_iter().map(Body::Trash).collect())).await?)
+    let Some(records) = asked.await? else { return Ok(false) };
+    engine.core.settle(Event::Say(records.into_iter().map(Body::Trash).collect())).await?;
+    Ok(true)
 }
 
 /// Files that somebody deleted for good show up again when a studio that was away moves them. Deletes those among `origins`

@@ -231,7 +231,7 @@ impl State {
         let among = self.among(roll, pool);
         if among != Among::All || !self.waits_for_the_silent(roll, pool) {
             let planned = self.plan_among(roll, rule, by, pool, among)?;
-            return Some(self.leaving_room_for_cards(planned, pool));
+            return Some(self.leaving_room_for_cards(planned, by, pool));
         }
         let first = self.plan_among(roll, rule, by, pool, Among::Answering)?;
         if first.repair != Repair::Stays {
@@ -243,21 +243,35 @@ impl State {
 
     /// Replaces a plan that takes the room which a studio keeps free for cards, if the other volumes can meet the rule. That room
     /// would come back only a quarantine after the shards had been moved on.
-    fn leaving_room_for_cards(&self, planned: Planned, pool: &Pool) -> Planned {
+    fn leaving_room_for_cards(&self, planned: Planned, by: NodeId, pool: &Pool) -> Planned {
         let Some(case) = &planned.case else { return planned };
         let volumes = pool.of(case.among);
         let kept = self.room_kept_for_cards(volumes, planned.repair.added(&planned.condition));
         if kept.is_empty() {
             return planned;
         }
-        let case = Case { leaves_room_for_cards: true, ..case.clone() };
-        let repair = pool.search_once(&case, planned.condition.sealed_len, || {
-            let rest = volumes.clone().less_room(&kept);
-            let rates = LossRates::default();
-            let mut planner = Planner::new(&rest, case.rule, &rates, case.from.as_ref()).strictly();
-            plan_whole(&rest, &mut planner, &case.rule, &rates, &planned.condition).unwrap_or(Repair::Stays)
-        });
-        if repair == Repair::Stays { planned } else { Planned { repair, case: None, anew: true, ..planned } }
+        let search = |condition: &RollCondition| {
+            let nameless = RollCondition { roll: RollId([0; 32]), sealed_len: 0, ..condition.clone() };
+            let case = Case { leaves_room_for_cards: true, condition: nameless, ..case.clone() };
+            pool.search_once(&case, condition.sealed_len, || {
+                let rest = volumes.clone().less_room(&kept);
+                let rates = LossRates::default();
+                let mut planner = Planner::new(&rest, case.rule, &rates, case.from.as_ref()).strictly();
+                plan_whole(&rest, &mut planner, &case.rule, &rates, condition).unwrap_or(Repair::Stays)
+            })
+        };
+        let repair = search(&planned.condition);
+        // A vault cannot make further shards. It leaves the roll to the studio if that finds a way.
+        let studio_finds_a_way = || {
+            let mut studios = kept.keys().filter_map(|id| Some(volumes.volume(*id)?.node));
+            let studio = studios.find(|studio| !self.is_studio(&by) && self.is_near(studio))?;
+            let condition = self.roll_condition_among(&planned.condition.roll, studio, pool, case.among)?;
+            (search(&condition) != Repair::Stays).then_some(())
+        };
+        if repair == Repair::Stays && studio_finds_a_way().is_none() {
+            return planned;
+        }
+        Planned { repair, case: None, anew: true, ..planned }
     }
 
     /// The room that studios keep free on each volume. Empty if adding shards of `bytes` to the volumes `onto` leaves that alone.

@@ -40,9 +40,11 @@ const SLOWEST_FEEDER: (u64, Duration) = (64_000, Duration::from_secs(300));
 pub type Watch = Arc<dyn Fn(u64) -> bool + Send + Sync>;
 
 /// Makes what is asked for and tells the core.
-pub async fn remake(engine: Arc<Engine>, remake: Remake) {
+pub async fn remake(engine: Arc<Engine>, mut remake: Remake) {
     let roll = remake.roll;
     let _alone = engine.transfers.remaking(roll).await;
+    remake.make.extend(shards_for_a_restore(&engine, &remake).await.unwrap_or_default());
+    remake.make.sort_unstable();
     let originals = originals_of(&engine, &remake).await;
     let has_originals = originals.is_some();
     let mut outcome = try_remake(&engine, &remake, originals).await;
@@ -58,6 +60,29 @@ pub async fn remake(engine: Arc<Engine>, remake: Remake) {
         Err(why) => tracing::info!(%roll, "shards could not be made yet: {why}"),
     }
     engine.core.tell(remake.ended(outcome)).await;
+}
+
+/// After a recovery, the further shards with which the roll can be read from this computer. A restore that comes after the repair
+/// would have to download them again. They leave enough room for all other repairs.
+async fn shards_for_a_restore(engine: &Engine, remake: &Remake) -> Option<Vec<(u8, VolumeId)>> {
+    if remake.within.is_some() || engine.reading_key.is_none() {
+        return None;
+    }
+    let rooms = engine.rooms().await.ok()?;
+    let remake = remake.clone();
+    let asked = engine.core.ask(move |node| {
+        let further = |kept_free: u64| {
+            let spare = rooms.iter().map(|(id, (_, room))| (*id, room.saturating_sub(kept_free)));
+            let inherited = node.inheritance(&remake.roll, spare.collect())?;
+            let mut shards = inherited.make;
+            shards.retain(|(index, _)| remake.make.iter().all(|(made, _)| made != index));
+            (inherited.coding == remake.coding && !shards.is_empty()).then_some(shards)
+        };
+        // Summing up the library is slow, and rarely needed.
+        further(0)?;
+        further(node.manifest().rolls().fold(0, |sum, (roll, _)| sum.saturating_add(roll.bytes)))
+    });
+    asked.await.ok()?
 }
 
 /// Where originals count, and the shards would have to come from another place.
