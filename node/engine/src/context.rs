@@ -170,6 +170,11 @@ impl Tended {
             || matches!(self.read_problem(), Some(BucketError::SpendingCap { .. }))
     }
 
+    /// Whether the bucket is being listed. Shards that are new to this node count only afterwards.
+    pub fn is_surveying(&self) -> bool {
+        self.surveying.try_lock().is_err()
+    }
+
     pub fn problem(&self) -> Option<BucketError> {
         self.read_problem().or_else(|| self.bucket.write_problem())
     }

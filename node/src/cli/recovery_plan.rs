@@ -1,5 +1,7 @@
 //! The recovery plan in a terminal: the questions that are open, the plan, one confirmation, and its outcome.
 
+use std::path::Path;
+
 use safelight_commands::recovery_plan::RecoveryPlan;
 use safelight_commands::recovery_plan::document::{ComputerDoc, FolderState, RecoveryDoc};
 use safelight_common::screen::tell;
@@ -44,7 +46,7 @@ pub fn agree(
     request.replaces = plan.replaces.as_ref().map(|old| old.id.clone());
     if yes {
         plan_text(&plan).lines().for_each(tell);
-    } else if plan.has_work() && !ask(&plan_text(&plan), "Go ahead?")? {
+    } else if !ask(&plan_text(&plan), "Go ahead?")? {
         return Ok(None);
     }
     global.perform(RecoveryPlan { confirm: true, ..request.clone() }.into())?;
@@ -89,7 +91,14 @@ fn ask_open_questions(plan: &RecoveryDoc, request: &mut RecoveryPlan) -> Result<
     for folder in unplaced.filter(|folder| !folder.is_protected) {
         say(&format!("\n{}: {}", plain(&folder.path), folder.describe()))?;
         let typed = ask_for("Type another folder for it, or press Enter to wait:", None, |typed| {
-            if typed.is_empty() { Ok(None) } else { values::folder(typed).map(Some) }
+            if typed.is_empty() {
+                return Ok(None);
+            }
+            let folder = values::folder(typed)?;
+            match Path::new(&folder).is_absolute() {
+                true => Ok(Some(folder)),
+                false => Err("Type the folder's full path".into()),
+            }
         })?;
         if let Some(typed) = typed {
             request.folders.push((folder.path.clone(), absolute(typed.as_ref())?));

@@ -103,6 +103,54 @@ fn work_that_only_a_surviving_drive_has_comes_back_with_the_rest() {
 }
 
 #[test]
+fn a_drive_that_turns_up_after_a_takeover_brings_its_work_into_the_folder() {
+    let mut cluster = Cluster::three_sites();
+    cluster.join_studio("laptop", &["ssd", "usb"]);
+    cluster.start("laptop");
+    cluster.until_online("studio", 4);
+    let (work, _) = work_at_the_studio(&cluster, 20_000);
+    let others = ["laptop", "friend", "cloud"];
+    others.into_iter().for_each(|node| cluster.stop(node));
+    one(&work, "Clark/E.CR3", 8, 20_000);
+    recorded(&cluster, &work);
+    let files = tree(&work);
+    cluster.stop("studio");
+    let drives = ["ssd", "hdd"].map(|media| (cluster.volume("studio", media), cluster.place(media)));
+    drives.iter().for_each(|(old, found)| fs::rename(old, found).expect("it survives"));
+    cluster.burn("studio");
+    fs::remove_dir_all(&work).expect("burnt");
+    others.into_iter().for_each(|node| cluster.start(node));
+    ["friend", "cloud"].into_iter().for_each(|vault| cluster.introduce(vault, "laptop"));
+    confirm(&cluster, "laptop");
+    assert!(!work.join("Clark").exists());
+
+    drives.iter().for_each(|(_, found)| drop(cluster.ask("laptop", &words!["volume", "add", found]).done()));
+    cluster.until("laptop", "it has seen the work", |status| status["not_backed_up"][0].is_object());
+    cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
+    assert_same(&files, &work);
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn new_work_in_a_folder_that_does_not_fit_is_backed_up() {
+    use crate::support::drive::system;
+
+    let (mut cluster, work, _) = after_a_fire(2_000_000);
+    fs::create_dir(&work).expect("made");
+    let mount_point = work.to_str().expect("UTF-8");
+    if let Err(why) = system("mount", &["-t", "tmpfs", "-o", "size=3M", "none", mount_point]) {
+        return crate::skip::skip(&["mount"], why);
+    }
+    let plan = cluster.ask("new", &recover_words(&cluster, "new", &["--yes"])).exit(3)["plan"].clone();
+    assert_eq!(column(&plan["folders"], "state"), ["no-room"]);
+    cluster.start("new");
+    one(&work, "Clark/E.CR3", 9, 20_000);
+    cluster.until_safe("new", "Clark");
+    cluster.kill("new");
+    system("umount", &["-l", mount_point]).expect("unmounted");
+}
+
+#[test]
 fn a_folder_that_cannot_come_back_holds_up_no_other() {
     let mut cluster = Cluster::three_sites();
     let (work, files) = work_at_the_studio(&cluster, 20_000);

@@ -249,8 +249,7 @@ impl FolderDoc {
             ),
             FolderState::NoRoom => notice!(
                 "recovery-needs-room",
-                "{} does not fit into {}. Free {} there, or choose another place for it: {}",
-                path,
+                "There is not enough room to restore {}. Free {} on its drive, or choose another place for it: {}",
                 to,
                 public(&bytes(self.lacking_bytes)),
                 again
@@ -285,7 +284,12 @@ fn obstacles(app: &App, survey: &Survey, status: &StatusDoc) -> Vec<Notice> {
         status.buckets.iter().filter(|bucket| !bucket.tender_answers).filter_map(|bucket| bucket.trouble()),
     );
     let unreadable = Vec::from_iter(status.shoots.iter().filter(|shoot| !shoot.readable_now));
-    if let Some(first) = unreadable.first() {
+    let is_reading_a_bucket = app.engine.buckets().iter().any(|(_, tended)| tended.is_surveying());
+    if is_reading_a_bucket && !unreadable.is_empty() {
+        all.push(notice!(
+            "Safelight is still reading your bucket, so some shoots look out of reach for now."
+        ));
+    } else if let Some(first) = unreadable.first() {
         let names = Vec::from_iter(unreadable.iter().filter_map(|shoot| shoot.name.clone()));
         // The verdict's remedy would ask for the computers that the plan gives up.
         let is_a_drive_missing = status.volumes.iter().any(|volume| {

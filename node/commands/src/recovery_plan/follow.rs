@@ -17,10 +17,17 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 pub(super) async fn until_done(app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<RecoveryDoc>, Failure> {
     let skipped = Answers::confirmed(&app.engine.store).unwrap_or_default().skipped;
-    if until_restored(app, reporter).await? {
-        until_settled(app, reporter).await?;
+    loop {
+        let is_stuck = !until_restored(app, reporter).await?;
+        if !is_stuck {
+            until_settled(app, reporter).await?;
+        }
+        // A drive that has come meanwhile starts further restores.
+        worker::carry_out(app).await?;
+        if is_stuck || reporter.is_cancelled() || !resume::is_filling_any(app) {
+            break;
+        }
     }
-    worker::carry_out(app).await?;
     let answers = Answers::confirmed(&app.engine.store).unwrap_or(Answers { skipped, ..Answers::default() });
     let survey = Survey::take(&app.library, &answers).await?;
     let document = RecoveryDoc::of(app, &survey, &answers).await?;

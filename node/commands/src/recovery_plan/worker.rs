@@ -1,12 +1,13 @@
 //! Carries out a confirmed plan, reserves room for the folders, and keeps the owner's next steps for `status`.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use safelight_common::notice::public;
 use safelight_common::units::{bytes, plain};
 use safelight_common::{
-    DEFAULT_TIMEOUT, Failure, Notice, Reporter, Signal, Step, notice, timing, wall_millis,
+    DEFAULT_TIMEOUT, Failure, Notice, Report, Reporter, Signal, Step, blocking, notice, timing, wall_millis,
 };
 use safelight_core::event::Event;
 use safelight_core::recovery::{Fit, Predecessor};
@@ -22,6 +23,7 @@ use super::document::{FolderDoc, FolderState};
 use crate::action::Action;
 use crate::app::App;
 use crate::recover::is_recovered;
+use crate::takeover::bequests::LateMoments;
 use crate::takeover::others::recall_stale;
 use crate::takeover::survey::{Answers, Survey, last_taken_over};
 use crate::takeover::{SHOWN_MS, Takeover};
@@ -97,13 +99,23 @@ pub(super) async fn carry_out(app: &Arc<App>) -> Result<(), Failure> {
     let _alone = app.recovering.lock().await;
     let confirmed = Answers::confirmed(&app.engine.store);
     if let Some(answers) = &confirmed {
-        let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
-        adopt_unknown_rolls(&app.library, &reporter).await?;
+        let (reporter, reports) = Reporter::new(DEFAULT_TIMEOUT);
+        let has_adopted = adopt_unknown_rolls(&app.library, &reporter).await?;
+        reports.take().into_iter().for_each(|report| {
+            if let Report::Notice(notice) = report {
+                app.recovery.lock().add_notice(notice);
+            }
+        });
         take_over(app, answers, &reporter).await?;
+        if has_adopted {
+            // After an earlier takeover, the folders have yet to hear of the snapshots that were just found.
+            LateMoments(Arc::clone(&app.library)).work().await?;
+        }
         let survey = Survey::take(&app.library, answers).await?;
         survey.reserve_room();
         give_up(app, &survey, answers).await?;
         start_folders(app, &survey, answers, &reporter).await?;
+        protect_crowded_folders(app, &survey, answers, &reporter).await?;
     }
     let answers = Answers::confirmed(&app.engine.store).unwrap_or_default();
     let survey = Survey::take(&app.library, &answers).await?;
@@ -112,6 +124,9 @@ pub(super) async fn carry_out(app: &Arc<App>) -> Result<(), Failure> {
         Some(_) => open_steps(&survey, &folders),
         None => Vec::from_iter(invitation(app, &survey, &folders)),
     };
+    if steps.is_empty() && last_taken_over(&app.library).is_some() {
+        steps.extend(question_on_silence(&survey).filter(|_| !is_recovered(&app.engine.store)));
+    }
     if confirmed.is_some() || last_taken_over(&app.library).is_some() {
         let reserved = survey.reserve_room();
         steps.extend(note_on_room(app, reserved).await?);
@@ -197,6 +212,31 @@ async fn start_folders(
     outcome
 }
 
+/// Protects each folder that does not fit as soon as its destination has files. The owner may be working there.
+async fn protect_crowded_folders(
+    app: &Arc<App>,
+    survey: &Survey,
+    answers: &Answers,
+    reporter: &Reporter,
+) -> Result<(), Failure> {
+    for step in survey.plan.folders.iter().filter(|step| matches!(step.fit, Fit::Lacks(_))) {
+        let folder = &survey.folders[step.folder];
+        let is_open = !folder.is_linked && !answers.skipped.contains(&folder.former.path);
+        let Some(to) = folder.destination.clone().filter(|_| is_open) else { continue };
+        let path = to.clone();
+        if blocking(move || has_visible_entries(&path)).await {
+            Box::pin(protect_again(app, folder.former.clone(), to.into(), reporter)).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Blocks.
+fn has_visible_entries(folder: &Path) -> bool {
+    let mut entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    entries.any(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."))
+}
+
 /// Whether a folder's restore has not begun, or has missed files which a further drive may have.
 fn is_due(answers: &Answers, path: &str, missing_files: u64, drives: usize) -> bool {
     !answers.skipped.contains(path)
@@ -204,9 +244,10 @@ fn is_due(answers: &Answers, path: &str, missing_files: u64, drives: usize) -> b
 }
 
 async fn answering_drives(app: &App) -> Result<usize, Failure> {
-    let asked = app.engine.core.ask(|node| {
-        node.manifest().each_volume().filter(|(_, info)| node.answers(&info.volume)).count()
-    });
+    let asked = app
+        .engine
+        .core
+        .ask(|node| node.manifest().each_volume().filter(|(_, info)| node.answers(&info.volume)).count());
     Ok(asked.await?)
 }
 
@@ -218,6 +259,17 @@ fn open_steps(survey: &Survey, folders: &[FolderDoc]) -> Vec<Notice> {
     // `status` already asks about the missing files of a protected folder.
     let open = folders.iter().filter(|folder| !folder.is_protected || folder.state == FolderState::NoRoom);
     open.filter_map(|folder| folder.next_step(survey.predecessor())).collect()
+}
+
+/// Asks about a predecessor that still answered when the plan was confirmed, and has fallen silent since.
+fn question_on_silence(survey: &Survey) -> Option<Notice> {
+    let old = survey.predecessor().filter(|old| old.is_awaited())?;
+    Some(notice!(
+        "recovery-predecessor-silent",
+        "{} does not answer. If it is gone for good, rebuild your backup without it: {}",
+        public(&plain(&old.name)),
+        Step::Replace { node: old.id.short() }
+    ))
 }
 
 /// Points to a plan that the owner has not confirmed yet.

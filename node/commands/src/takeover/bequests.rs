@@ -75,9 +75,10 @@ impl Worker for LateMoments {
         };
         let studio = NodeId(before.studio);
         // One that answers is moved from, and the last moments of a removed one may be a thief's.
-        let is_gone = engine
-            .core
-            .ask(move |node| !node.has_answered(&studio) && !node.manifest().members().is_removed(&studio));
+        let is_gone = engine.core.ask(move |node| {
+            let is_silent = !node.has_answered(&studio) || node.manifest().is_lost(&studio);
+            is_silent && !node.manifest().members().is_removed(&studio)
+        });
         if !is_gone.await? || engine.home.is_full() {
             return Ok(Next::OnChange);
         }

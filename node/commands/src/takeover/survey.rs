@@ -240,13 +240,12 @@ fn locate_all(
             has_catalog: false,
             changed_ms: snapshot.map_or(0, |(_, mark)| mark.time_ms),
         };
-        if let Some(here) = folder.destination.clone().filter(|_| is_linked) {
-            folder.measure_records(&Folder::at(library, &here))?;
-        }
-        // A folder that was protected a moment ago has not inherited the old one's records yet.
+        // A folder inherits the old one's records at its next scan.
         let watched = folder.destination.as_deref().filter(|_| folder.former.shoot.is_some());
-        let has_inherited = is_linked && (folder.files > 0 || Bequest::of(store, watched).is_none());
-        if let Some((history, mark)) = snapshot.filter(|_| !has_inherited) {
+        let has_inherited = is_linked && Bequest::of(store, watched).is_none();
+        if let Some(here) = folder.destination.clone().filter(|_| has_inherited) {
+            folder.measure_records(&Folder::at(library, &here))?;
+        } else if let Some((history, mark)) = snapshot {
             folder.measure_snapshot(store, history, *mark)?;
         }
         all.push(folder);

@@ -269,6 +269,7 @@ fn link_json() -> Value {
 #[test]
 fn plan() {
     let document = PlanDoc {
+        to_do: Vec::new(),
         event: "lose".into(),
         volumes: vec![PlanVolumeDoc {
             id: Some("0b".into()),

@@ -36,15 +36,15 @@ use crate::store::with_store;
 /// The shards of one roll, each with its volume.
 type Found = Vec<(Arc<FsVolume>, Uncounted)>;
 
-/// Does nothing unless a drive holds files or edits that the library lacks.
-pub async fn adopt_unknown_rolls(library: &Library, reporter: &Reporter) -> Result<(), Failure> {
+/// Does nothing unless a drive holds files or edits that the library lacks. Returns whether it has looked at any.
+pub async fn adopt_unknown_rolls(library: &Library, reporter: &Reporter) -> Result<bool, Failure> {
     let engine = &library.engine;
     let mut wanted = BTreeSet::new();
     for volume in engine.volumes.open() {
         wanted.extend(Strays::on(engine, volume.id()).counted.iter().map(|stray| RollId(stray.roll)));
     }
     if wanted.is_empty() || *library.unadoptable.lock() == (wanted.clone(), engine.volumes.open().len()) {
-        return Ok(());
+        return Ok(false);
     }
     reporter.progress(Progress {
         phase: "reading the work that only your drives have".into(),
@@ -73,7 +73,7 @@ pub async fn adopt_unknown_rolls(library: &Library, reporter: &Reporter) -> Resu
     let left = engine.volumes.open().into_iter().flat_map(|volume| Strays::on(engine, volume.id()).counted);
     *library.unadoptable.lock() =
         (left.map(|stray| RollId(stray.roll)).collect(), engine.volumes.open().len());
-    Ok(())
+    Ok(true)
 }
 
 async fn unknown_shards(engine: &Engine) -> Result<BTreeMap<RollId, Found>, Failure> {
