@@ -254,7 +254,7 @@ mod tests {
             "safelight recover --phrase-file",
             "one place alone may not be enough",
             "safelight salvage",
-            "safelight lost --site",
+            "It shows a plan and asks once",
         ] {
             assert!(page.contains(needed), "{needed}\n{page}");
         }

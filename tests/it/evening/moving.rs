@@ -33,12 +33,10 @@ fn a_laptop_that_was_retired_too_early_still_hands_over() {
     cluster.join_studio("new", &["ssd"]);
     cluster.ask("studio", &words!["retire", "studio"]).done();
     cluster.start("new");
-    cluster.until("studio", "it asks", |status| {
+    cluster.until("new", "it goes on without a second `retire`", |status| {
         cluster.ask("new", &words!["takeover", "studio"]);
-        warns(status, "new replaces this computer")
+        warns(status, "Eject the backup drive")
     });
-    cluster.ask("studio", &words!["retire", "studio"]).done();
-    cluster.until("new", "it goes on", |status| warns(status, "Eject the backup drive"));
 }
 
 #[test]
@@ -57,11 +55,11 @@ fn a_drive_that_left_with_a_retired_laptop_is_not_trusted_again_at_the_handover(
     cluster.until("studio", "the drive may go", |status| state_of_usb(status) == Some("retired".into()));
     cluster.ask("studio", &words!["volume", "eject", usb]).done();
     fs::rename(&usb, cluster.place("given away")).expect("unplugged");
-    cluster.until("studio", "it asks", |status| {
+    eventually(|| {
         cluster.ask("new", &words!["takeover", "studio"]);
-        warns(status, "new replaces this computer")
+        let retired = cluster.ask("studio", &words!["retire", "studio"]);
+        retired.err.contains("new gets this computer's backup drives").then_some(()).ok_or(retired.err)
     });
-    cluster.ask("studio", &words!["retire", "studio"]).done();
     let status = cluster.status("studio");
     assert!(state_of_usb(&status).is_none_or(|state| state == "retired"), "{status:#}");
 }

@@ -18,9 +18,11 @@ fn the_plan_continues_after_a_kill_and_the_owners_work_stays() {
     assert!(files.keys().any(|path| !work.join(path).exists()), "the recovery was not interrupted");
     fs::write(work.join(&edited), photos::noise(72, 9, 600_000)).expect("edited");
     files.insert(edited.clone(), tree(&work)[&edited]);
-    ["friend", "cloud"].into_iter().for_each(|vault| set(&cluster, vault, "limit.up", "none"));
 
     cluster.start("new");
+    let status = cluster.until("new", "it goes on", |status| warns(status, "goes on by itself"));
+    assert!(!warns(&status, "working forget"), "{status:#}");
+    ["friend", "cloud"].into_iter().for_each(|vault| set(&cluster, vault, "limit.up", "none"));
     eventually(|| {
         files.keys().all(|path| work.join(path).exists()).then_some(()).ok_or("not all back".into())
     });

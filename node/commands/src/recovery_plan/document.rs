@@ -110,7 +110,12 @@ impl RecoveryDoc {
         };
         let obstacles = obstacles(app, survey, &status);
         let folder_step = document.folders.iter().find_map(|folder| folder.next_step(survey.predecessor()));
-        document.next = obstacles.first().cloned().or(folder_step).or_else(|| remedy(&status));
+        document.next = obstacles
+            .first()
+            .cloned()
+            .or(folder_step)
+            .or_else(|| question_on_silence(survey))
+            .or_else(|| remedy(&status));
         document.cautions = obstacles;
         if let Some(old) =
             survey.predecessor().map(|old| old.id).filter(|id| survey.plan.gives_up.contains(id))
@@ -219,6 +224,9 @@ impl FolderDoc {
         match self.state {
             FolderState::Planned => format!("{size}."),
             FolderState::Restoring => format!("{size}. It is being restored."),
+            FolderState::Back if self.files == 0 => {
+                "Nothing was restored to it. Your shoots are in your library.".into()
+            }
             FolderState::Back => format!("{size}. It is back."),
             FolderState::Skipped => format!("{size}. Left for later."),
             FolderState::NoRoom => {
@@ -246,6 +254,14 @@ impl FolderDoc {
                 "{} is not back yet. Plug in a drive with the name of the old one, or choose another place for it: {}",
                 path,
                 again
+            ),
+            FolderState::NoRoom if self.is_protected => notice!(
+                "recovery-needs-room",
+                "There is not enough room to restore {}. Free {} on its drive, and the restore starts by itself. Or make a copy \
+                 on another drive: {}",
+                to,
+                public(&bytes(self.lacking_bytes)),
+                Step::RestoreAll
             ),
             FolderState::NoRoom => notice!(
                 "recovery-needs-room",
@@ -309,6 +325,17 @@ fn obstacles(app: &App, survey: &Survey, status: &StatusDoc) -> Vec<Notice> {
         ));
     }
     all
+}
+
+/// Asks about a predecessor that still answered when the plan was confirmed, and has fallen silent since.
+pub(super) fn question_on_silence(survey: &Survey) -> Option<Notice> {
+    let old = survey.predecessor().filter(|old| old.is_awaited())?;
+    Some(notice!(
+        "recovery-predecessor-silent",
+        "{} does not answer. If it is gone for good, rebuild your backup without it: {}",
+        public(&plain(&old.name)),
+        Step::Replace { node: old.id.short() }
+    ))
 }
 
 /// The first step towards a safe library.

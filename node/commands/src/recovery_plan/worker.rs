@@ -19,7 +19,7 @@ use safelight_library::store::with_store;
 use safelight_proto::id::NodeId;
 use safelight_proto::record::{Body, Lost};
 
-use super::document::{FolderDoc, FolderState};
+use super::document::{FolderDoc, FolderState, question_on_silence};
 use crate::action::Action;
 use crate::app::App;
 use crate::recover::is_recovered;
@@ -259,17 +259,6 @@ fn open_steps(survey: &Survey, folders: &[FolderDoc]) -> Vec<Notice> {
     // `status` already asks about the missing files of a protected folder.
     let open = folders.iter().filter(|folder| !folder.is_protected || folder.state == FolderState::NoRoom);
     open.filter_map(|folder| folder.next_step(survey.predecessor())).collect()
-}
-
-/// Asks about a predecessor that still answered when the plan was confirmed, and has fallen silent since.
-fn question_on_silence(survey: &Survey) -> Option<Notice> {
-    let old = survey.predecessor().filter(|old| old.is_awaited())?;
-    Some(notice!(
-        "recovery-predecessor-silent",
-        "{} does not answer. If it is gone for good, rebuild your backup without it: {}",
-        public(&plain(&old.name)),
-        Step::Replace { node: old.id.short() }
-    ))
 }
 
 /// Points to a plan that the owner has not confirmed yet.

@@ -27,6 +27,7 @@ use crate::overview::volumes::VolumeState;
 use crate::overview::{buckets, forgotten, journal, warnings};
 use crate::takeover::survey::Answers;
 use crate::takeover::{guests, returned};
+use crate::working::resume;
 use crate::{links, recover, thin, trash};
 
 /// Says whether every shoot is safe, or one.
@@ -106,7 +107,7 @@ async fn advice(app: &Arc<App>) -> Vec<Notice> {
     all.extend(warnings::coming(engine));
     all.extend(engine.notice.clone());
     all.extend(app.notifier.warnings());
-    all.extend(library.watches.warnings());
+    all.extend(library.watches.warnings().into_iter().filter(|warning| !resume::is_under_way(app, warning)));
     all.extend(library.landing.warnings());
     all.extend(suspects::warning(&library.backlog));
     all.extend(recover::job::warnings(app));

@@ -24,7 +24,7 @@ use safelight_library::journal::{histories, lineage};
 use safelight_platform::device::Space;
 use safelight_platform::path::{existing, real};
 use safelight_proto::id::NodeId;
-use safelight_proto::journal::{Presence, Subject};
+use safelight_proto::journal::{FileItem, Presence, Subject};
 use safelight_proto::vocabulary::Media;
 use safelight_store::Store;
 use serde::{Deserialize, Serialize};
@@ -265,9 +265,7 @@ impl Located {
     /// Blocks.
     fn measure_records(&mut self, here: &Folder) -> Result<(), Failure> {
         here.recorded(|path, item| {
-            if let Some(file) =
-                item.file().filter(|file| matches!(file.presence, Presence::There | Presence::Missing))
-            {
+            if let Some(file) = item.file().filter(|file| belongs_in_the_folder(file)) {
                 self.count(path, file.bytes, file.presence == Presence::Missing);
             }
             false
@@ -281,13 +279,18 @@ impl Located {
         let tree = latest(store.tree(history.id, mark.id)?);
         let top = self.destination.clone().filter(|top| top.is_dir());
         let mut exists: BTreeMap<&[u8], bool> = BTreeMap::new();
-        for (path, file) in files(&tree).filter(|(_, file)| file.presence == Presence::There) {
+        for (path, file) in files(&tree).filter(|(_, file)| belongs_in_the_folder(file)) {
             let is_at = || top.as_ref().is_some_and(|top| top.join(as_path(path)).exists());
             let is_there = *exists.entry(parent(path)).or_insert_with(is_at);
             self.count(path, file.bytes, !is_there);
         }
         Ok(())
     }
+}
+
+/// A missing file counts, too: its computer may have been lost during its own recovery.
+fn belongs_in_the_folder(file: &FileItem) -> bool {
+    matches!(file.presence, Presence::There | Presence::Missing)
 }
 
 /// Numbers the file systems that paths are on.

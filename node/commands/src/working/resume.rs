@@ -5,8 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use safelight_common::progress::{Estimate, line};
-
-use safelight_common::{DEFAULT_TIMEOUT, Failure, Notice, RawPath, Report, Reporter, notice, wall_millis};
+use safelight_common::{
+    DEFAULT_TIMEOUT, Failure, Notice, RawPath, Report, Reporter, Step, notice, wall_millis,
+};
+use safelight_core::shown::quoted;
 use safelight_library::checkout::folder::Folder;
 use safelight_library::checkout::{Checkout, Manner};
 use safelight_library::folders::back::Refilled;
@@ -92,6 +94,23 @@ pub(crate) fn is_filling(app: &App, folder: &Path) -> bool {
 /// Whether a folder that is there is being filled.
 pub(crate) fn is_filling_any(app: &App) -> bool {
     Job::all(app).iter().filter_map(|job| job.folder(app)).any(|folder| folder.is_here())
+}
+
+/// Whether `warning` asks for a restore that a recovery plan is running. Its other choice, to forget the files, would end that.
+pub(crate) fn is_under_way(app: &App, warning: &Notice) -> bool {
+    let is_asked_for = |folder: Folder| {
+        let restore = match folder.is_working() {
+            true => Step::RestoreWorking,
+            false => Step::RefillFolder { path: quoted(folder.now_at().display().to_string()) },
+        };
+        warning.steps().any(|step| *step == restore)
+    };
+    ["working-files-missing", "folder-files-missing"].contains(&warning.code())
+        && Job::all(app)
+            .iter()
+            .filter(|job| job.has_stand_ins)
+            .filter_map(|job| job.folder(app))
+            .any(is_asked_for)
 }
 
 /// The owner wants something else for this folder now.

@@ -34,7 +34,8 @@ case $verb in
     "rule":{{"copies":{{"met":true,"survives_volumes":2}},"media":{{"met":true}},"offsite":{{"met":true}}}}}}]}}'; exit 3;;
   recover) [ -s $phrase ] || exit 1; [ -e $home/../studio ] && exit 1; [ -e $home/../studio-ssd ] && exit 1
     mkdir -p $to; cp -r '{card}' "$to/a"; cd "$to/a"; {spoil}
-    echo '{{"files":2,"bytes":9,"files_failed":[],"sources":[],"seconds":1,"library":"11","node":"0c"}}';;
+    echo '{{"files":2,"bytes":9,"files_failed":[],"sources":[],"seconds":1,"library":"11","node":"0c","plan":{{"verdict":"safe",
+    "candidates":[],"gives_up":[],"waits_for":[],"folders":[],"download_bytes":0,"download_seconds":0,"cautions":[]}}}}';;
 esac
 "#,
         card = card.display()
