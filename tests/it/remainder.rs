@@ -35,29 +35,24 @@ fn has_drive(status: &Value, state: &str) -> bool {
 }
 
 #[test]
-fn a_shoot_that_only_a_surviving_drive_has_counts_until_it_is_taken_in() {
+fn a_shoot_that_only_a_surviving_drive_has_outlives_that_drive() {
     let (mut cluster, drive) = lost_out_of_touch();
     let mut recover = cluster.recover_words("new", &cluster.address("friend"));
-    recover.extend(cluster.volume_words("new", &["hdd", "ssd"]));
+    recover.extend(cluster.volume_words("new", &["hdd", "ssd", "usb"]));
     let recovered = cluster.ask("new", &recover);
-    assert!(recovered.err.contains("work on 'Smith'"), "{recovered:#?}");
+    assert!(recovered.err.contains("nowhere else: 1 file of 'Smith'"), "{recovered:#?}");
     cluster.start("new");
+    cluster.ask("new", &words!["lost", "studio"]).done();
     cluster.ask("new", &words!["volume", "retire", drive]).done();
-    let status = cluster.status("new");
-    assert!(status["verdict"] == "at-risk" && status["not_backed_up"]["files"] == 1, "{status:#}");
-    assert!(has_drive(&status, "leaving") && !warns(&status, "was interrupted"), "{status:#}");
-
-    let back = cluster.place("back");
-    cluster.ask("new", &words!["salvage", drive, "--phrase-file", cluster.phrase(), "--to", back]).json();
-    assert_same(&tree(&cluster.place("card")), &back.join("Smith"));
-    cluster.ingest("new", &back.join("Smith"), "Smith");
     cluster.until("new", "the drive can go", |status| {
         status["not_backed_up"]["files"] == 0 && has_drive(status, "retired")
     });
+    cluster.ask("new", &words!["volume", "eject", drive]).done();
+    assert_same(&tree(&cluster.place("card")), &cluster.restore_all("new", "back", &[]).join("Smith"));
 }
 
 #[test]
-fn sorting_and_edits_without_new_bytes_count_if_only_a_surviving_drive_has_them() {
+fn sorting_and_edits_without_new_bytes_come_back_if_only_a_surviving_drive_has_them() {
     let (mut cluster, work) = studio_and_friend();
     for name in ["1.jpg", "2.jpg", "3.jpg", "4.jpg"] {
         write(&work.join("Smith"), name, name.as_bytes());
@@ -73,22 +68,15 @@ fn sorting_and_edits_without_new_bytes_count_if_only_a_surviving_drive_has_them(
     fs::remove_file(work.join("Smith/3.jpg")).expect("culled");
     until_moment(&cluster, "studio", &work, &state(&work));
     let last = tree(&work.join("Smith"));
-    let drive = lose_all_but_the_drive(&mut cluster);
+    lose_all_but_the_drive(&mut cluster);
 
     let mut recover = cluster.recover_words("new", &cluster.address("friend"));
     recover.extend(cluster.volume_words("new", &["hdd"]));
-    let recovered = cluster.ask("new", &recover);
-    assert!(recovered.err.contains("sorting or culling"), "{recovered:#?}");
+    recover.push("--yes".into());
+    cluster.ask("new", &recover).json();
+    assert_same(&last, &work.join("Smith"));
     cluster.start("new");
-    let status = cluster.status("new");
-    assert!(status["verdict"] == "at-risk" && status["not_backed_up"]["files"] == 3, "{status:#}");
-    let back = cluster.place("back");
-    cluster
-        .ask("new", &words!["salvage", drive, "--phrase-file", cluster.phrase(), "--folders", "--to", back])
-        .json();
-    assert_same(&last, &back.join("work/Smith"));
-    cluster.ask("new", &words!["watch", "leave-out", drive]).done();
-    assert_eq!(cluster.status("new")["not_backed_up"]["files"], 0);
+    cluster.until("new", "nothing is left on the drive", |status| status["not_backed_up"]["files"] == 0);
 }
 
 #[test]

@@ -14,6 +14,7 @@ mod play;
 mod recovery;
 mod rescue;
 pub mod script;
+mod survival;
 mod thief;
 
 use std::fmt;

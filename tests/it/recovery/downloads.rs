@@ -5,11 +5,12 @@ use std::path::Path;
 
 use super::{recover_words, work_at_the_studio};
 use crate::lines::{archive, until_all_safe};
+use crate::support::traffic::Traffic;
 use crate::support::{Cluster, Seeded, assert_same, disk, fs, photos};
 use crate::words;
 
 const ALLOWED_PERCENT: u64 = 115;
-/// Large enough that the other files which a vault reads do not count for much.
+/// Large enough that records and gossip do not count for much.
 const FILE_BYTES: usize = 12_000_000;
 const VAULTS: [(&str, &str); 3] = [("friend", "nas"), ("cloud", "cloud"), ("parents", "usb")];
 
@@ -21,18 +22,6 @@ fn seeds(usual: u64) -> Vec<u64> {
     }
 }
 
-/// The bytes that these nodes have read from files. A vault reads each shard that it sends.
-fn bytes_read(cluster: &mut Cluster, nodes: &[(&str, &str)]) -> u64 {
-    let mut total = 0;
-    for (node, _) in nodes {
-        let counters =
-            fs::read_to_string(format!("/proc/{}/io", cluster.process(node).id())).expect("readable");
-        let read = counters.lines().find_map(|line| line.strip_prefix("rchar: ")).expect("a counter");
-        total += read.parse::<u64>().expect("a number");
-    }
-    total
-}
-
 fn stored_bytes(volume: &Path) -> u64 {
     disk::shards(volume).iter().map(|shard| shard.metadata().expect("there").len()).sum()
 }
@@ -40,6 +29,10 @@ fn stored_bytes(volume: &Path) -> u64 {
 #[test]
 fn restore_and_repair_download_each_shard_once_in_any_order() {
     for seed in seeds(4) {
+        let traffic = match Traffic::isolate() {
+            Ok(traffic) => traffic,
+            Err(why) => return crate::skip::skip(&["bridge"], format!("traffic cannot be counted: {why}")),
+        };
         let mut random = Seeded::new(seed);
         let vaults = &VAULTS[..=(seed % 3) as usize];
         let mut cluster = Cluster::new();
@@ -50,8 +43,7 @@ fn restore_and_repair_download_each_shard_once_in_any_order() {
         cluster.burn("studio");
         fs::remove_dir_all(&work).expect("burnt");
         cluster.ask("new", &recover_words(&cluster, "new", &[])).done();
-        let before = bytes_read(&mut cluster, vaults);
-        cluster.start("new");
+        let _new = traffic.start(&cluster, "new");
         cluster.until_online("new", 1 + vaults.len());
 
         let mut commands: Vec<Vec<OsString>> = vec![
@@ -75,7 +67,7 @@ fn restore_and_repair_download_each_shard_once_in_any_order() {
 
         assert_same(&files, &work);
         assert_same(&files, &cluster.place("copy"));
-        let percent = (bytes_read(&mut cluster, vaults) - before) * 100 / photos::bytes(&files);
+        let percent = traffic.received_bytes() * 100 / photos::bytes(&files);
         println!("seed {seed}: {} vaults, {order:?}: {percent} %", vaults.len());
         assert!((100..=ALLOWED_PERCENT).contains(&percent), "seed {seed}: {order:?} took {percent} %");
     }

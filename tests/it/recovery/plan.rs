@@ -125,7 +125,7 @@ fn a_drive_that_turns_up_after_a_takeover_brings_its_work_into_the_folder() {
     assert!(!work.join("Clark").exists());
 
     drives.iter().for_each(|(_, found)| drop(cluster.ask("laptop", &words!["volume", "add", found]).done()));
-    cluster.until("laptop", "it has seen the work", |status| status["not_backed_up"][0].is_object());
+    cluster.until("laptop", "it has seen the work", |status| status["not_backed_up"]["files"] != 0);
     cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
     assert_same(&files, &work);
 }
@@ -135,10 +135,10 @@ fn a_drive_that_turns_up_after_a_takeover_brings_its_work_into_the_folder() {
 fn new_work_in_a_folder_that_does_not_fit_is_backed_up() {
     use crate::support::drive::system;
 
-    let (mut cluster, work, _) = after_a_fire(2_000_000);
+    let (mut cluster, work, _) = after_a_fire(10_000_000);
     fs::create_dir(&work).expect("made");
     let mount_point = work.to_str().expect("UTF-8");
-    if let Err(why) = system("mount", &["-t", "tmpfs", "-o", "size=3M", "none", mount_point]) {
+    if let Err(why) = system("mount", &["-t", "tmpfs", "-o", "size=34M", "none", mount_point]) {
         return crate::skip::skip(&["mount"], why);
     }
     let plan = cluster.ask("new", &recover_words(&cluster, "new", &["--yes"])).exit(3)["plan"].clone();

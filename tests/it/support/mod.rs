@@ -19,6 +19,8 @@ pub mod ports;
 pub mod process;
 #[cfg(unix)]
 pub mod terminal;
+#[cfg(target_os = "linux")]
+pub mod traffic;
 pub mod web;
 
 pub use cluster::Cluster;
