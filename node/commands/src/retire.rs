@@ -116,7 +116,11 @@ async fn hand_over(app: &Arc<App>, reporter: &Reporter) -> Result<bool, Failure>
     // Its drives take nothing once it is retired.
     app.library.watches.send_gathered().await;
     unlisted::search(app).await?;
-    copy::write(app).await?;
+    if copy::write(app).await.is_err() {
+        // The command was repeated after this computer had retired again.
+        say_retired(engine, Leaver::Node(engine.me), false).await?;
+        copy::write(app).await?;
+    }
     reporter.notice(format!(
         "{} gets this computer's backup drives, and the keys of its buckets. It tells you the next steps.",
         plain(&name)

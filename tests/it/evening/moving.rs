@@ -56,9 +56,13 @@ fn a_drive_that_left_with_a_retired_laptop_is_not_trusted_again_at_the_handover(
     cluster.ask("studio", &words!["volume", "eject", usb]).done();
     fs::rename(&usb, cluster.place("given away")).expect("unplugged");
     eventually(|| {
-        cluster.ask("new", &words!["takeover", "studio"]);
+        let taken = cluster.ask("new", &words!["takeover", "studio"]);
         let retired = cluster.ask("studio", &words!["retire", "studio"]);
-        retired.err.contains("new gets this computer's backup drives").then_some(()).ok_or(retired.err)
+        retired
+            .err
+            .contains("new gets this computer's backup drives")
+            .then_some(())
+            .ok_or(format!("{taken:#?}\n{retired:#?}"))
     });
     let status = cluster.status("studio");
     assert!(state_of_usb(&status).is_none_or(|state| state == "retired"), "{status:#}");
