@@ -95,10 +95,9 @@ impl<'a> Desk<'a> {
         let _card =
             Plugged::at(&card, &self.cluster.place(&format!("card of {}", self.name)), "ext4").unwrap();
         camera::shoot(&card, "DSC_9", "Nikon Z 9", "2026:11:21 14:30:00");
-        for file in crate::photos::collection()
-            .map(|real| disk::files(&real.join("card/DCIM/101NIKON")))
-            .unwrap_or_default()
-        {
+        let real = crate::photos::collection().map(|real| disk::files(&real.join("card/DCIM/101NIKON")));
+        // That one is cut short, so the card would have to be kept.
+        for file in real.unwrap_or_default().into_iter().filter(|file| !file.ends_with("DSC_0004.NEF")) {
             fs::copy(&file, card.join("DCIM").join(file.file_name().unwrap())).unwrap();
         }
         self.browser
