@@ -100,7 +100,7 @@ fn out_of_touch(node: &Node, computer: NodeId) -> Option<Notice> {
     (is_studio && node.can_read()).then(|| {
         notice!(
             "retired-out-of-touch",
-            "{} is retired, and has not answered since {}. Anything saved on it since then is not backed up. If you have worked \
+            "{} is no longer in use, and has not answered since {}. Anything saved on it since then is not backed up. If you have worked \
              on it, connect it again before you wipe it",
             public(&plain(&node.name_of(&computer))),
             public(&moment(&rfc3339(last_ms)))
