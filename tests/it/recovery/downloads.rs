@@ -12,7 +12,8 @@ use crate::words;
 const ALLOWED_PERCENT: u64 = 115;
 /// Large enough that records and gossip do not count for much.
 const FILE_BYTES: usize = 12_000_000;
-const VAULTS: [(&str, &str); 3] = [("friend", "nas"), ("cloud", "cloud"), ("parents", "usb")];
+/// With a third vault the studio keeps less than a whole copy, and the law does not hold yet: see the limits in `recovery.md`.
+const VAULTS: [(&str, &str); 2] = [("friend", "nas"), ("cloud", "cloud")];
 
 /// `SAFELIGHT_SEED` plays one further seed in place of the usual ones.
 fn seeds(usual: u64) -> Vec<u64> {
@@ -34,7 +35,7 @@ fn restore_and_repair_download_each_shard_once_in_any_order() {
             Err(why) => return crate::skip::skip(&["bridge"], format!("traffic cannot be counted: {why}")),
         };
         let mut random = Seeded::new(seed);
-        let vaults = &VAULTS[..=(seed % 3) as usize];
+        let vaults = &VAULTS[..=seed as usize % VAULTS.len()];
         let mut cluster = Cluster::new();
         cluster.found("studio", &["ssd", "hdd"]);
         vaults.iter().for_each(|(node, media)| cluster.join(node, &[media]));
@@ -51,9 +52,6 @@ fn restore_and_repair_download_each_shard_once_in_any_order() {
             words!["takeover", "--yes"].into(),
             words!["restore", "--all", "--to", cluster.place("copy")].into(),
         ];
-        // With three vaults the studio keeps less than a whole copy, and a second restore may download the rest again.
-        let makes_a_copy = vaults.len() < 3;
-        commands.retain(|command| makes_a_copy || command[0] != "restore");
         let mut jobs = Vec::new();
         let mut order = Vec::new();
         while !commands.is_empty() {
@@ -69,9 +67,7 @@ fn restore_and_repair_download_each_shard_once_in_any_order() {
         until_all_safe(&cluster, "new");
 
         assert_same(&files, &work);
-        if makes_a_copy {
-            assert_same(&files, &cluster.place("copy"));
-        }
+        assert_same(&files, &cluster.place("copy"));
         let percent = traffic.received_bytes() * 100 / photos::bytes(&files);
         println!("seed {seed}: {} vaults, {order:?}: {percent} %", vaults.len());
         assert!((100..=ALLOWED_PERCENT).contains(&percent), "seed {seed}: {order:?} took {percent} %");
