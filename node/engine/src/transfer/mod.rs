@@ -14,7 +14,7 @@ use safelight_bucket::BucketError;
 use safelight_common::{Flow, Note};
 use safelight_core::event::{Event, Pull, PullError};
 use safelight_drive::{DriveAnswer, DriveError, FsVolume, Groups, Received};
-use safelight_proto::id::{Hash, NodeId};
+use safelight_proto::id::{Hash, NodeId, RollId};
 use safelight_proto::message::{self, DOWNLOAD_CAP, FEEDER_FIRST, OFF_HOURS, ShardRequest};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::Instant;
@@ -122,6 +122,15 @@ async fn try_pull(engine: &Engine, pull: &Pull, stop: &CancellationToken) -> Res
                 };
             }
         };
+    // After a recovery, a restore may be making this very shard. Whichever comes second uses what the first has downloaded.
+    let is_inherited = from != engine.me && is_inherited(engine, want.roll).await;
+    let _alone = match is_inherited {
+        true => {
+            let turn = stop.run_until_cancelled(engine.transfers.remaking(want.roll)).await;
+            Some(turn.ok_or_else(|| CarryError::Peer("it was stopped".into()))?)
+        }
+        false => None,
+    };
     // It may lie here already, from before a crash that came between the disk and the ledger.
     if volume.adopt(hash).await.is_ok() {
         return Ok(());
@@ -138,7 +147,7 @@ async fn try_pull(engine: &Engine, pull: &Pull, stop: &CancellationToken) -> Res
             volume.verify(hash).await?;
             return Ok(());
         }
-        let received = if from == engine.me {
+        let received = if from == engine.me || (is_inherited && holder(engine, &hash).is_some()) {
             copy(engine, &volume, hash, bytes, &missing).await?
         } else {
             let mut stream = pull_stream(engine, pull, &missing, stop).await?;
@@ -149,6 +158,17 @@ async fn try_pull(engine: &Engine, pull: &Pull, stop: &CancellationToken) -> Res
         }
     }
     Err(CarryError::Peer("the shard does not become complete".into()))
+}
+
+/// Whether a restore of `roll` would make the shards of a lost studio here.
+async fn is_inherited(engine: &Engine, roll: RollId) -> bool {
+    if engine.reading_key.is_none() {
+        return false;
+    }
+    let asked = engine.core.ask(move |node| {
+        node.inheritance(&roll, node.ledger().keys().map(|volume| (*volume, u64::MAX)).collect()).is_some()
+    });
+    asked.await.unwrap_or(false)
 }
 
 async fn pull_stream<'a>(
