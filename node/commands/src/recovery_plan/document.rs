@@ -36,9 +36,9 @@ pub struct RecoveryDoc {
     pub download_bytes: u64,
     /// The time for that at 100 Mbit/s.
     pub download_seconds: u64,
-    /// What cannot come back now and why, and what else the owner should know before she confirms.
+    /// Warnings to read before confirming, such as shoots that cannot be restored now.
     pub cautions: Vec<Notice>,
-    /// What was taken over of the studio's set-up, without the advice on its folders.
+    /// The result of taking over the studio's settings, without the advice on its folders.
     pub set_up: Option<TakeoverDoc>,
     /// The library's verdict.
     pub verdict: Verdict,
@@ -74,10 +74,10 @@ pub struct FolderDoc {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum FolderState {
-    /// It is restored once the plan is confirmed.
+    /// The restore starts once the plan is confirmed.
     Planned,
     Restoring,
-    /// It is protected here, and no file is missing.
+    /// The folder is protected here, and no file is missing.
     Back,
     NoRoom,
     NoDrive,
@@ -242,7 +242,7 @@ impl FolderDoc {
         }
     }
 
-    /// What the owner can do for it, after the plan was confirmed.
+    /// The owner's next step for this folder, after the plan was confirmed.
     pub(super) fn next_step(&self, predecessor: Option<&Computer>) -> Option<Notice> {
         let again = Step::Replace { node: predecessor?.id.short() };
         let path = plain(&self.path);
@@ -284,7 +284,7 @@ impl FolderDoc {
     }
 }
 
-/// What only the owner can do before all photos can be read.
+/// The steps that the owner must take before all photos can be read.
 fn obstacles(app: &App, survey: &Survey, status: &StatusDoc) -> Vec<Notice> {
     let mut all = Vec::new();
     let thefts = Withdrawn::here(&app.engine.store).stolen;

@@ -31,7 +31,7 @@ use crate::takeover::survey::{Answers, Survey};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct RecoveryPlan {
-    /// That studio, by name or id; null for the one that the evidence points to.
+    /// The studio to replace, by name or id; null for the one that the evidence points to.
     pub replaces: Option<String>,
     /// Further computers that are gone for good, by name or id.
     pub gone: Vec<String>,

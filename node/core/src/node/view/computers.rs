@@ -1,4 +1,4 @@
-//! What the records say about the other computers, as input for a [recovery plan](crate::recovery).
+//! Describes the other computers from the manifest, as input for a [recovery plan](crate::recovery).
 
 use std::collections::BTreeMap;
 
