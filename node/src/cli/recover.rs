@@ -168,7 +168,7 @@ fn continue_on_running_node(
     };
     let mut outcome = Outcome::done(serde_json::json!({ "library": status.library, "running": true }));
     recovery_plan::add_outcome(&mut outcome, global.perform(waiting.into())?);
-    Ok(Shown::new(outcome, |done: &WithPlan| recovery_plan::page(&done.plan)))
+    Ok(Shown::new(outcome, |done: &WithPlan| recovery_plan::page(&done.plan, false)))
 }
 
 /// Runs the node for as long as the plan takes. Returns the plan's outcome, and whether Safelight keeps running as a service.
@@ -231,10 +231,11 @@ struct Finished {
 
 fn page_with_plan(Finished { recovered, plan, running }: &Finished) -> String {
     let mut text = "This computer is a studio of your library again.\n".to_owned();
-    if recovered.restored.files > 0 || !recovered.restored.files_failed.is_empty() {
+    let has_copy = recovered.restored.files > 0 || !recovered.restored.files_failed.is_empty();
+    if has_copy {
         text.push_str(&came_back(&recovered.restored));
     }
-    text.push_str(&recovery_plan::page(plan));
+    text.push_str(&recovery_plan::page(plan, has_copy));
     if !running {
         text.push_str("Safelight is not running now. To back up your new work, start it: safelight run\n");
     }

@@ -119,8 +119,8 @@ fn plan_text(plan: &RecoveryDoc) -> String {
     text
 }
 
-/// The outcome of a plan that was carried out.
-pub fn page(done: &RecoveryDoc) -> String {
+/// The outcome of a plan that was carried out, by a command that `has_copy` if it has also restored all shoots into one folder.
+pub fn page(done: &RecoveryDoc, has_copy: bool) -> String {
     let mut text = done
         .set_up
         .as_ref()
@@ -131,10 +131,10 @@ pub fn page(done: &RecoveryDoc) -> String {
         text += &format!("{}: {}\n", plain(folder.to.as_ref().unwrap_or(&folder.path)), folder.describe());
     }
     if done.folders.is_empty() {
-        text += &format!(
-            "The old computer protected no folders. For a copy of your shoots: {}\n",
-            Step::RestoreAll
-        );
+        text += "The old computer protected no folders.\n";
+        if !has_copy {
+            text += &format!("For a copy of your shoots: {}\n", Step::RestoreAll);
+        }
     }
     text += if done.verdict.is_safe() {
         "Your library is safe again.\n"

@@ -44,7 +44,7 @@ pub fn takeover(
     let Some(waiting) = agreed else { return Ok(Shown::new(taken?, page)) };
     let mut outcome = taken.unwrap_or_else(|_| Outcome::done(serde_json::json!({})));
     recovery_plan::add_outcome(&mut outcome, global.perform(waiting.into())?);
-    Ok(Shown::new(outcome, |done: &WithPlan| recovery_plan::page(&done.plan)))
+    Ok(Shown::new(outcome, |done: &WithPlan| recovery_plan::page(&done.plan, false)))
 }
 
 pub(super) fn page(document: &TakeoverDoc) -> String {

@@ -12,8 +12,7 @@ use crate::words;
 const ALLOWED_PERCENT: u64 = 115;
 /// Large enough that records and gossip do not count for much.
 const FILE_BYTES: usize = 12_000_000;
-/// With a third vault the studio keeps less than a whole copy, and the law does not hold yet: see the limits in `recovery.md`.
-const VAULTS: [(&str, &str); 2] = [("friend", "nas"), ("cloud", "cloud")];
+const VAULTS: [(&str, &str); 3] = [("friend", "nas"), ("cloud", "cloud"), ("parents", "usb")];
 
 /// `SAFELIGHT_SEED` plays one further seed in place of the usual ones.
 fn seeds(usual: u64) -> Vec<u64> {

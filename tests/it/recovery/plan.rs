@@ -47,6 +47,22 @@ fn in_a_terminal_nothing_is_given_up_before_the_owner_agrees() {
 }
 
 #[test]
+fn new_work_in_a_folder_whose_restore_was_put_off_is_not_called_safe() {
+    let (mut cluster, work, _) = after_a_fire(20_000);
+    cluster.ask("new", &recover_words(&cluster, "new", &[])).done();
+    cluster.start("new");
+    cluster.ask("new", &words!["lost", "studio"]).done();
+    until_all_safe(&cluster, "new");
+
+    one(&work, "Clark/E.CR3", 10, 20_000);
+    cluster.until("new", "it misses the new work", |status| status["not_backed_up"]["files"] != 0);
+    cluster.ask("new", &words!["status"]).exit(3);
+    assert_eq!(confirm(&cluster, "new")["verdict"], "safe");
+    assert!(work.join("Adams/A.CR3").exists());
+    cluster.until_safe("new", "Clark");
+}
+
+#[test]
 fn a_closed_laptop_is_neither_replaced_nor_given_up() {
     let mut cluster = Cluster::three_sites();
     let (work, files) = work_at_the_studio(&cluster, 20_000);

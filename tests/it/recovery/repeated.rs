@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{after_a_fire, recover_words, start_and_wait_until_safe, work_at_the_studio};
+use super::{after_a_fire, confirm, recover_words, start_and_wait_until_safe, work_at_the_studio};
 use crate::lines::{set, until_all_safe};
 use crate::support::cluster::shoot_of;
 use crate::support::photos::{self, one};
@@ -39,6 +39,27 @@ fn the_plan_continues_after_a_kill_and_the_owners_work_stays() {
     if second.exists() {
         fs::remove_file(second).expect("removed");
     }
+    assert_same(&files, &work);
+}
+
+#[test]
+fn a_photo_that_is_culled_while_the_folder_fills_stays_culled() {
+    let (mut cluster, work, mut files) = after_a_fire(600_000);
+    cluster.ask("new", &recover_words(&cluster, "new", &[])).done();
+    cluster.start("new");
+    cluster.until_online("new", 3);
+    cluster.ask("new", &words!["config", "working.folder", work]).done();
+    cluster.ask("new", &words!["working", "restore", "--only", "Baker"]);
+
+    let culled = Path::new("Baker/C.CR3");
+    fs::remove_file(work.join(culled)).expect("culled");
+    files.remove(culled);
+    one(&work, "Baker/E.CR3", 11, 20_000);
+    files.extend(tree(&work));
+    cluster.until("new", "the later save is stored", |status| {
+        shoot_of(status, "Baker").is_some_and(|shoot| shoot["files"] == 3)
+    });
+    assert_eq!(confirm(&cluster, "new")["verdict"], "safe");
     assert_same(&files, &work);
 }
 

@@ -41,7 +41,8 @@ pub(super) async fn advise_on_silent(
     reporter: &Reporter,
 ) -> Result<(), Failure> {
     for node in silent {
-        let (id, name) = (node.id.chars().take(8).collect(), node.name.clone());
+        let id = node.id.chars().take(8).collect();
+        let name = node.name.clone();
         let has_namesake = engine.core.ask(move |core| nodes_named(core, &name).len() > 1).await?;
         let (fate, step) = match stolen && node.role == "studio" {
             true => ("the stolen one", Step::RemoveStolen { id }),

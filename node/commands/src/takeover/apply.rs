@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use safelight_common::notice::public;
 use safelight_common::units::plain;
-use safelight_common::{Failure, Step, blocking, notice};
+use safelight_common::{Failure, Step, blocking, notice, wall_millis};
 use safelight_engine::settings::list::{KEEP_LOCAL, Kind, NONE, SETTINGS, WORKING_FOLDER};
 use safelight_engine::settings::{check, web, working_folder};
 use safelight_library::checkout::staging::is_marked;
@@ -36,9 +36,10 @@ pub async fn settings(
     omissions::end_outdated_thinning(library, parts, taken, done).await?;
     let former = FormerFolder::in_setup(parts);
     with_store(&library.engine, |store| {
-        former
-            .into_iter()
-            .try_for_each(|folder| FormerFolder { was_away: !folder.is_there(), ..folder }.keep(store))
+        let taken_over_ms = Some(wall_millis());
+        former.into_iter().try_for_each(|folder| {
+            FormerFolder { was_away: !folder.is_there(), taken_over_ms, ..folder }.keep(store)
+        })
     })
     .await?;
     working(library, parts, done).await?;

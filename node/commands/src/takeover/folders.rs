@@ -38,6 +38,9 @@ pub struct FormerFolder {
     pub now_at: Option<RawPath>,
     /// It was not at its path at the takeover, and that path has not been protected since.
     pub was_away: bool,
+    /// The time of the first takeover, milliseconds since 1970. `None` if an earlier version took it over.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub taken_over_ms: Option<u64>,
     /// True if this computer protected the folder, and then had its data folder restored from an earlier backup.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub was_forgotten: bool,
@@ -75,8 +78,10 @@ impl FormerFolder {
 
     /// Notes it, and passes its bequest on to its path here. Blocks.
     pub(crate) fn keep(mut self, store: &Store) -> Result<(), StoreError> {
-        self.now_at =
-            self.now_at.or_else(|| Self::all(store).into_iter().find(|one| one.path == self.path)?.now_at);
+        if let Some(earlier) = Self::all(store).into_iter().find(|one| one.path == self.path) {
+            self.now_at = self.now_at.or(earlier.now_at);
+            self.taken_over_ms = earlier.taken_over_ms.or(self.taken_over_ms);
+        }
         self.pass_bequest_on(store)?;
         change_document(store, KEY, |all: &mut Vec<Self>| {
             all.retain(|one| one.path != self.path);

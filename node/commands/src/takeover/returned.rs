@@ -1,25 +1,35 @@
-//! A photo drive that is plugged in after the takeover, or a folder that a restored data folder has forgotten. Its owner works on
-//! as before, but nothing watches it yet.
+//! Finds work in folders that the owner takes for protected, and that nothing watches yet: a photo drive that is plugged in after
+//! the takeover, a folder whose restore she has put off, or one that a restored data folder has forgotten.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
+use safelight_common::clutter::is_clutter;
 use safelight_common::{Failure, Notice, Signal, Step, notice, timing};
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::Library;
 use safelight_library::backlog::file_gap;
+use safelight_library::checkout::drive::stat;
+use safelight_library::checkout::origins::is_plain_copy;
 use safelight_library::store::with_store;
 use safelight_library::watches::WatchSettings;
 use safelight_platform::device::mounted;
 use safelight_store::db::backlog::Inlet;
 use safelight_store::{Store, StoreError};
+use walkdir::{DirEntry, WalkDir};
 
 use super::TakeoverDoc;
+use super::destination::Destinations;
 use super::folders::{self, FormerFolder};
 use crate::withdrawn::change_document;
 
 /// The inlet of the forgotten folders that have not been found. Unlike the others, their gaps end when they turn up at another path.
 const ABSENT: &str = "forgotten-folders";
+/// A larger folder is assumed to have new work.
+const MAX_SEARCHED_ENTRIES: usize = 20_000;
+/// The pause after a search is this many times as long as the search.
+const PAUSE_FACTOR: u32 = 100;
 
 /// Counts such folders as not backed up, also once their drive has left again.
 pub(crate) struct ReturnedFolders(pub Arc<Library>);
@@ -33,12 +43,20 @@ impl Worker for ReturnedFolders {
 
     async fn work(&mut self) -> Result<Next, Failure> {
         let mut gaps = self.0.backlog.gaps(&inlet());
+        let system_drive = self.0.engine.home.mount().to_owned();
         let (gaps, absent, next) = with_store(&self.0.engine, move |store| {
             let away = unprotected(store)?;
             let protected = WatchSettings::protected(store);
             gaps.retain(|path, _| !protected.iter().any(|top| Path::new(path).starts_with(top)));
             for (former, path) in away.iter().filter_map(|(former, found)| Some((former, found.as_ref()?))) {
                 gaps.insert(path.display().to_string(), file_gap(advice(store, former, path), None));
+            }
+            for (former, _) in away.iter().filter(|(_, found)| found.is_none()) {
+                let Some(path) = unprotected_destination(store, former, &system_drive) else { continue };
+                let key = path.display().to_string();
+                if !gaps.contains_key(&key) && has_new_work(store, former, &path) {
+                    gaps.insert(key, file_gap(advice_on_new_work(store, former, &path), None));
+                }
             }
             let absent = away
                 .iter()
@@ -62,6 +80,10 @@ impl Worker for ReturnedFolders {
         .await?;
         self.0.backlog.report(vec![(inlet(), gaps), (Inlet::Drive(ABSENT.into()), absent)]).await;
         Ok(next)
+    }
+
+    fn pause(cost: Duration) -> Duration {
+        timing().pause(timing().debounce, cost * PAUSE_FACTOR)
     }
 }
 
@@ -106,6 +128,41 @@ fn unprotected(store: &Store) -> Result<Vec<(FormerFolder, Option<PathBuf>)>, St
         })?;
     }
     Ok(open)
+}
+
+/// The path that a recovery plan would restore `former` to, unless the folder or that path is protected. Blocks.
+fn unprotected_destination(store: &Store, former: &FormerFolder, system_drive: &Path) -> Option<PathBuf> {
+    let protected = WatchSettings::protected(store);
+    let path = Destinations::find(system_drive.to_owned()).propose(former)?;
+    (former.here(store).is_none() && !protected.iter().any(|top| path.starts_with(top))).then_some(path)
+}
+
+/// Whether a file was put into `path`, or saved there, since the takeover. Blocks.
+fn has_new_work(store: &Store, former: &FormerFolder, path: &Path) -> bool {
+    let Some(since_ms) = former.taken_over_ms else { return false };
+    let since_ns = (since_ms as i64).saturating_mul(1_000_000);
+    // `recover --to` writes its copy after the takeover, and gives each file its old modification time.
+    let is_copy = is_plain_copy(store, path);
+    let is_new = |entry: DirEntry| {
+        entry.file_type().is_file()
+            && stat(entry.path())
+                .is_ok_and(|stat| stat.modified_ns > since_ns || (!is_copy && stat.changed_ns > since_ns))
+    };
+    let is_visible = |entry: &DirEntry| {
+        !entry.file_name().as_encoded_bytes().starts_with(b".") && !is_clutter(entry.file_name())
+    };
+    let mut entries = WalkDir::new(path).min_depth(1).into_iter().filter_entry(is_visible).flatten();
+    entries.by_ref().take(MAX_SEARCHED_ENTRIES).any(is_new) || (!is_copy && entries.next().is_some())
+}
+
+fn advice_on_new_work(store: &Store, former: &FormerFolder, path: &Path) -> Notice {
+    notice!(
+        "folder-returned",
+        "this folder has new work, but is not protected on this computer yet. To restore its old files and protect it: `{}`. To \
+         protect it as it is: `{}`",
+        Step::Takeover,
+        former.step_at(store, path)
+    )
 }
 
 fn advice(store: &Store, former: &FormerFolder, path: &Path) -> Notice {

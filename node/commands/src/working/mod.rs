@@ -232,7 +232,7 @@ impl WorkingStep {
 #[derive(Clone, Copy, PartialEq)]
 enum Scope {
     AllMissing,
-    /// Not those that have vanished from this computer's folder: the owner may have culled them during the recovery.
+    /// Not those that have vanished from this computer's folder: the owner may have removed many at once during the recovery.
     NeverHere,
 }
 

@@ -65,7 +65,7 @@ pub fn snapshot(scan: &Scan, settling: &Settling, cx: &Context<'_>) -> Snapshot 
         !moves.left.contains(&path[..]) && !moves.unsure.contains(&path[..]) && !is_churn(path)
     });
     let many_went = !cx.is_trusted && gone.count() >= (cx.files / 2).clamp(FEW_GONE, MANY_GONE);
-    let is_asking = many_went || files(&scan.recorded).any(|(_, file)| file.presence == Presence::Missing);
+    let is_asking = many_went || files(&scan.recorded).any(|(_, file)| is_open_question(file));
     let mut next = Next { scan, settling, cx, moves, damage, many_went, result: Snapshot::default() };
     next.result.held.extend(rot.keys().map(|path| path.to_vec()));
     let ready = next.ready();
@@ -93,6 +93,12 @@ pub fn snapshot(scan: &Scan, settling: &Settling, cx: &Context<'_>) -> Snapshot 
         result.edits = scan.litter.clone().into_iter().chain(result.edits).collect();
     }
     result
+}
+
+/// Whether a file vanished or was damaged here, and the owner has not answered yet. Further removals may be part of that mishap.
+/// A file that only waits for its restore is no such sign, so the owner can cull while the folder fills.
+fn is_open_question(file: &FileItem) -> bool {
+    file.presence == Presence::Missing && (file.changed_ns.is_some() || file.doubt.is_some())
 }
 
 /// The next tree in the making.

@@ -307,9 +307,11 @@ fn gap(strays: &BTreeSet<Stray>, lacking: &mut BTreeMap<RollId, Lacking>) -> Opt
             .into()
     } else {
         notice!(
-            "this drive holds work on {} that your library does not know, and may be its only copy. Keep it plugged in. Take in the \
-             cards again, or what this gets out of the old computer's drives and this one's together: {}",
+            "this drive holds work on {} that your library does not know, and may be its only copy. Keep it plugged in. If it is from \
+             a computer that you lost, this brings the work back: {}. Otherwise take in the cards again, or what this gets out of \
+             the old computer's drives and this one's together: {}",
             names.join(", "),
+            Step::Takeover,
             Step::SalvageDrives
         )
     };

@@ -12,6 +12,7 @@ use safelight_commands::status::MAY_WIPE;
 use safelight_commands::takeover::Takeover;
 use safelight_common::Notice;
 
+use super::recovery_plan;
 use crate::dashboard::Routes;
 use crate::dashboard::page::Page;
 use crate::dashboard::task::{Task, act};
@@ -34,8 +35,12 @@ pub fn routes() -> Routes {
     Router::new().route(REPLACE, replace).route(HAND_OVER, post(hand_over))
 }
 
+/// Starts a move from a computer that still works, or leads to the recovery plan for one that does not answer.
 pub fn replace_button(page: &Page, old: &NodeDoc) -> Markup {
-    page.button(&format!("This replaces {}", old.name), REPLACE, &[("computer", &old.id)])
+    match old.state {
+        NodeState::Away | NodeState::Unseen | NodeState::Lost => recovery_plan::link(&old.id, &old.name),
+        _ => page.button(&format!("This replaces {}", old.name), REPLACE, &[("computer", &old.id)]),
+    }
 }
 
 pub fn is_step(notice: &Notice) -> bool {

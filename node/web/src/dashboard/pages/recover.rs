@@ -54,7 +54,7 @@ async fn what_happened(page: Page) -> Shown {
     let body = html! {
         (heading("What do you need back?", "Keep every card and drive as it is. Nothing here loses a file."))
         (job::running(&page))
-        (former)
+        @if former.0.is_empty() { (recovery_plan::silent_studios(&page, &glance.status)) } @else { (former) }
         (search)
         section.cards { @for (path, case, next) in cases { a.card.stack href=(path) { h2 { (case) } small { (next) } } } }
         section.card {

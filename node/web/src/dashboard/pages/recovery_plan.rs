@@ -2,6 +2,8 @@
 
 use axum::Router;
 use maud::{Markup, html};
+use safelight_commands::overview::document::StatusDoc;
+use safelight_commands::overview::nodes::{NodeDoc, NodeState};
 use safelight_commands::recovery_plan::RecoveryPlan;
 use safelight_commands::recovery_plan::document::{FolderDoc, FolderState, RecoveryDoc};
 use safelight_commands::serving::folders::may_need_recovery;
@@ -22,17 +24,34 @@ pub fn routes() -> Routes {
     Router::new().route(CONFIRM, act(confirm))
 }
 
+/// Leads to the plan for replacing a studio.
+pub fn link(id: &str, name: &str) -> Markup {
+    html! { a.button href={ "/recover/photos?replaces=" (in_url(id)) } { "This replaces " (name) } }
+}
+
+/// Offers the plan on a studio that has survived. It is not shown unasked, because the other may be a closed laptop.
+pub fn silent_studios(page: &Page, status: &StatusDoc) -> Markup {
+    let is_silent =
+        |node: &&NodeDoc| node.role == "studio" && matches!(node.state, NodeState::Away | NodeState::Unseen);
+    let silent = Vec::from_iter(status.nodes.iter().filter(|_| page.may_decide()).filter(is_silent));
+    list("Is another computer gone for good?", &silent, |node| {
+        html! {
+            (item(&node.name, "It does not answer. This computer can take over its folders. You see the plan first."))
+            (link(&node.id, &node.name))
+        }
+    })
+}
+
 /// Empty if there is nothing to confirm.
 pub async fn form(page: &Page) -> Shown {
-    if !page.may_decide() || !may_need_recovery(page.app()).await? {
+    let replaces = page.query.text("replaces");
+    if !page.may_decide() || (replaces.is_none() && !may_need_recovery(page.app()).await?) {
         return Ok(html! {});
     }
-    let plan =
-        page.ask(RecoveryPlan { replaces: page.query.text("replaces"), ..RecoveryPlan::default() }).await?;
+    let plan = page.ask(RecoveryPlan { replaces, ..RecoveryPlan::default() }).await?;
     Ok(html! {
         (list("Which computer does this one replace?", &plan.candidates, |one| html! {
-            (item(&one.name, one.describe()))
-            a.button href={ "/recover/photos?replaces=" (in_url(&one.id)) } { "This replaces " (one.name) }
+            (item(&one.name, one.describe())) (link(&one.id, &one.name))
         }))
         @if plan.has_work() { section #folders .card { (page.form(CONFIRM, &|form| fields(form, &plan))) } }
     })
