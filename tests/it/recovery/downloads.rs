@@ -1,12 +1,11 @@
 //! The law of the slow line: at most 1.15 times the least possible bytes cross it, for drawn orders and sets of places.
 
 use std::ffi::OsString;
-use std::path::Path;
 
-use super::{recover_words, work_at_the_studio};
+use super::{recover_words, stored_bytes, work_at_the_studio};
 use crate::lines::{archive, until_all_safe};
 use crate::support::traffic::Traffic;
-use crate::support::{Cluster, Seeded, assert_same, disk, fs, photos};
+use crate::support::{Cluster, Seeded, assert_same, fs, photos};
 use crate::words;
 
 const ALLOWED_PERCENT: u64 = 115;
@@ -15,20 +14,16 @@ const FILE_BYTES: usize = 12_000_000;
 const VAULTS: [(&str, &str); 3] = [("friend", "nas"), ("cloud", "cloud"), ("parents", "usb")];
 
 /// `SAFELIGHT_SEED` plays one further seed in place of the usual ones.
-fn seeds(usual: u64) -> Vec<u64> {
+fn seeds(usual: &[u64]) -> Vec<u64> {
     match std::env::var("SAFELIGHT_SEED") {
         Ok(seed) => vec![seed.parse().expect("a number")],
-        Err(_) => (1..=usual).collect(),
+        Err(_) => usual.to_vec(),
     }
-}
-
-fn stored_bytes(volume: &Path) -> u64 {
-    disk::shards(volume).iter().map(|shard| shard.metadata().expect("there").len()).sum()
 }
 
 #[test]
 fn restore_and_repair_download_each_shard_once_in_any_order() {
-    for seed in seeds(4) {
+    for seed in seeds(&[1, 3, 8, 17]) {
         let traffic = match Traffic::isolate() {
             Ok(traffic) => traffic,
             Err(why) => return crate::skip::skip(&["bridge"], format!("traffic cannot be counted: {why}")),
@@ -75,7 +70,7 @@ fn restore_and_repair_download_each_shard_once_in_any_order() {
 
 #[test]
 fn only_the_servers_part_goes_up_while_a_nas_is_filled_at_home() {
-    for seed in seeds(2) {
+    for seed in seeds(&[1, 2]) {
         let mut random = Seeded::new(seed);
         let mut cluster = Cluster::new();
         cluster.found("studio", &["ssd", "hdd"]);

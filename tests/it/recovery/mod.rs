@@ -6,13 +6,13 @@ mod plan;
 mod repeated;
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
 use crate::lines::until_all_safe;
 use crate::reused::{recorded, work_in};
-use crate::support::{Cluster, Tree, fs, photos, tree};
+use crate::support::{Cluster, Tree, disk, fs, photos, tree};
 use crate::words;
 
 /// Makes a working folder with two jobs on the node "studio", and waits until it is safe.
@@ -57,4 +57,9 @@ fn start_and_wait_until_safe(cluster: &mut Cluster, node: &str) -> Value {
 
 fn confirm(cluster: &Cluster, node: &str) -> Value {
     cluster.ask(node, &words!["takeover", "--yes"]).done()["plan"].clone()
+}
+
+fn stored_bytes(volume: &Path) -> u64 {
+    // A shard may be dropped between the listing and this.
+    disk::shards(volume).iter().filter_map(|shard| shard.metadata().ok()).map(|shard| shard.len()).sum()
 }

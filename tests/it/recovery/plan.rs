@@ -1,7 +1,10 @@
 //! What the plan decides, and that one confirmation carries it out.
 
-use super::{after_a_fire, confirm, recover_words, start_and_wait_until_safe, state_of, work_at_the_studio};
-use crate::lines::until_all_safe;
+use super::{
+    after_a_fire, confirm, recover_words, start_and_wait_until_safe, state_of, stored_bytes,
+    work_at_the_studio,
+};
+use crate::lines::{set, until_all_safe};
 use crate::reused::recorded;
 use crate::support::moments::{state, until_moment};
 use crate::support::photos::one;
@@ -164,6 +167,43 @@ fn new_work_in_a_folder_that_does_not_fit_is_backed_up() {
     cluster.until_safe("new", "Clark");
     cluster.kill("new");
     system("umount", &["-l", mount_point]).expect("unmounted");
+}
+
+#[test]
+fn vaults_that_one_drive_has_filled_get_room_back_with_the_second() {
+    const CAPACITY_BYTES: u64 = 9_000_000;
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd", "hdd"]);
+    let vaults = [("friend", "nas"), ("cloud", "cloud")];
+    for (node, media) in vaults {
+        let volume =
+            format!("{},media={media},capacity={CAPACITY_BYTES}", cluster.volume(node, media).display());
+        let invite = cluster.invite("studio");
+        cluster.ask(node, &words!["join", invite, "--name", node, "--site", node, "--volume", volume]).done();
+        cluster.start(node);
+        set(&cluster, node, "quarantine", "1s");
+    }
+    cluster.until_online("studio", 3);
+    let (work, _) = work_at_the_studio(&cluster, 2_000_000);
+    let is_getting_full = |cluster: &Cluster| {
+        vaults.map(|(node, media)| stored_bytes(&cluster.volume(node, media)) > CAPACITY_BYTES * 4 / 5)
+    };
+    assert_eq!(is_getting_full(&cluster), [false; 2]);
+    cluster.burn("studio");
+    fs::remove_dir_all(&work).expect("burnt");
+
+    let mut recover = cluster.recover_words("new", &cluster.address("friend"));
+    recover.extend(cluster.volume_words("new", &["ssd"]));
+    recover.push("--yes".into());
+    cluster.ask("new", &recover);
+    cluster.start("new");
+    cluster.until("new", "each vault keeps a whole copy", |_| is_getting_full(&cluster) == [true; 2]);
+
+    let second = format!("{},media=hdd", cluster.volume("new", "hdd").display());
+    cluster.ask("new", &words!["volume", "add", second]).done();
+    cluster.until("new", "the vaults have room again", |status| {
+        status["verdict"] == "safe" && is_getting_full(&cluster) == [false; 2]
+    });
 }
 
 #[test]

@@ -162,13 +162,8 @@ async fn try_pull(engine: &Engine, pull: &Pull, stop: &CancellationToken) -> Res
 
 /// Whether a restore of `roll` would make the shards of a lost studio here.
 async fn is_inherited(engine: &Engine, roll: RollId) -> bool {
-    if engine.reading_key.is_none() {
-        return false;
-    }
-    let asked = engine.core.ask(move |node| {
-        node.inheritance(&roll, node.ledger().keys().map(|volume| (*volume, u64::MAX)).collect()).is_some()
-    });
-    asked.await.unwrap_or(false)
+    engine.reading_key.is_some()
+        && engine.core.ask(move |node| node.is_inheritable(&roll)).await.unwrap_or(false)
 }
 
 async fn pull_stream<'a>(

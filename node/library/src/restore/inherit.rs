@@ -22,8 +22,7 @@ impl Work<'_> {
             return Ok(());
         }
         let due = self.engine.core.ask(move |node| {
-            node.inheritance(&roll, node.ledger().keys().map(|volume| (*volume, u64::MAX)).collect())?;
-            Some(node.manifest().body(&roll)?.data_bytes)
+            node.manifest().body(&roll).filter(|_| node.is_inheritable(&roll)).map(|body| body.data_bytes)
         });
         // A recovery goes on to the rest of the roll, or its repair does.
         let is_recovery = self.reporter.outlasts_outages_since.is_some();

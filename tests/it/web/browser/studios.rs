@@ -261,11 +261,13 @@ fn desk_and_road() {
     road.look("working").click("Put it into the working folder").see("is ready");
     assert!(!tree(&road.own.join("Pictures")).is_empty());
     let went = desk.burn();
-    Desk::new(&cluster, "second", "ada").recover(
-        &phrase,
-        |browser| browser.fill("Address of a computer", &address),
-        &went,
-    );
+    let second = Desk::new(&cluster, "second", "ada");
+    second.recover(&phrase, |browser| browser.fill("Address of a computer", &address), &went);
+
+    second.burn();
+    cluster.until_away("road", "second");
+    road.browser.click("Recover").click("This replaces second").see("Your recovery plan");
+    road.look("plan-of-a-survivor");
 }
 
 #[test]

@@ -22,6 +22,11 @@ impl State {
                 .is_some_and(|place| self.is_orphaned(place))
     }
 
+    /// Whether a restore of `roll` would make its [`Self::inheritance`] here, given enough room.
+    pub fn is_inheritable(&self, roll: &RollId) -> bool {
+        self.inheritance(roll, self.ledger().keys().map(|volume| (*volume, u64::MAX)).collect()).is_some()
+    }
+
     /// The shards of `roll` that lay with a studio which this one never met, or that repair wants here. With them the roll can
     /// be read from this node's volumes. Nothing if it can already, or if they do not fit into `room`.
     pub fn inheritance(&self, roll: &RollId, mut room: BTreeMap<VolumeId, u64>) -> Option<Remake> {

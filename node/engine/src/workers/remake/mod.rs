@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use safelight_common::blocking;
-use safelight_core::event::{Distance, Made, Remake};
+use safelight_core::event::{Distance, Event, Made, Remake, Shard};
 use safelight_core::restore::RebuildError;
 use safelight_proto::id::{CodingId, Hash, VolumeId};
 use safelight_proto::record::Roll;
@@ -43,7 +43,8 @@ pub type Watch = Arc<dyn Fn(u64) -> bool + Send + Sync>;
 pub async fn remake(engine: Arc<Engine>, mut remake: Remake) {
     let roll = remake.roll;
     let _alone = engine.transfers.remaking(roll).await;
-    remake.make.extend(shards_for_a_restore(&engine, &remake).await.unwrap_or_default());
+    let for_a_restore = shards_for_a_restore(&engine, &remake).await.unwrap_or_default();
+    remake.make.extend(&for_a_restore);
     remake.make.sort_unstable();
     let originals = originals_of(&engine, &remake).await;
     let has_originals = originals.is_some();
@@ -53,6 +54,14 @@ pub async fn remake(engine: Arc<Engine>, mut remake: Remake) {
         && outcome.as_ref().is_err_and(|why| *why == RebuildError::<Infallible>::WrongStream.to_string())
     {
         outcome = try_remake(&engine, &remake, None).await;
+    }
+    if let Ok(made) = &mut outcome {
+        // As results of the repair they would count as staged for their holders, which have them, and be freed at once.
+        let is_for_a_restore = |shard: &Shard| for_a_restore.iter().any(|(index, _)| *index == shard.index);
+        let kept = Vec::from_iter(made.shards.extract_if(.., |(_, shard)| is_for_a_restore(shard)));
+        if !kept.is_empty() {
+            engine.core.tell(Event::Brought(kept)).await;
+        }
     }
     match &outcome {
         Ok(_) if remake.within.is_some() => {}
