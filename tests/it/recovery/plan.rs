@@ -4,7 +4,7 @@ use super::{
     after_a_fire, confirm, recover_words, start_and_wait_until_safe, state_of, stored_bytes,
     work_at_the_studio,
 };
-use crate::lines::{set, until_all_safe};
+use crate::lines::{archive, set, until_all_safe};
 use crate::reused::recorded;
 use crate::support::moments::{state, until_moment};
 use crate::support::photos::one;
@@ -171,7 +171,7 @@ fn new_work_in_a_folder_that_does_not_fit_is_backed_up() {
 
 #[test]
 fn vaults_that_one_drive_has_filled_get_room_back_with_the_second() {
-    const CAPACITY_BYTES: u64 = 9_000_000;
+    const CAPACITY_BYTES: u64 = 10_300_000;
     let mut cluster = Cluster::new();
     cluster.found("studio", &["ssd", "hdd"]);
     let vaults = [("friend", "nas"), ("cloud", "cloud")];
@@ -184,13 +184,13 @@ fn vaults_that_one_drive_has_filled_get_room_back_with_the_second() {
         set(&cluster, node, "quarantine", "1s");
     }
     cluster.until_online("studio", 3);
-    let (work, _) = work_at_the_studio(&cluster, 2_000_000);
+    archive(&cluster, 6, 1_500_000);
+    until_all_safe(&cluster, "studio");
     let is_getting_full = |cluster: &Cluster| {
         vaults.map(|(node, media)| stored_bytes(&cluster.volume(node, media)) > CAPACITY_BYTES * 4 / 5)
     };
     assert_eq!(is_getting_full(&cluster), [false; 2]);
     cluster.burn("studio");
-    fs::remove_dir_all(&work).expect("burnt");
 
     let mut recover = cluster.recover_words("new", &cluster.address("friend"));
     recover.extend(cluster.volume_words("new", &["ssd"]));
