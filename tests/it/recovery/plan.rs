@@ -58,7 +58,8 @@ fn new_work_in_a_folder_whose_restore_was_put_off_is_not_called_safe() {
     until_all_safe(&cluster, "new");
 
     one(&work, "Clark/E.CR3", 10, 20_000);
-    cluster.until("new", "it misses the new work", |status| status["not_backed_up"]["files"] != 0);
+    one(&work, "Clark/F.CR3", 12, 20_000);
+    cluster.until("new", "it misses the new work", |status| status["not_backed_up"]["files"] == 2);
     cluster.ask("new", &words!["status"]).exit(3);
     assert_eq!(confirm(&cluster, "new")["verdict"], "safe");
     assert!(work.join("Adams/A.CR3").exists());
@@ -131,8 +132,9 @@ fn a_drive_that_turns_up_after_a_takeover_brings_its_work_into_the_folder() {
     let others = ["laptop", "friend", "cloud"];
     others.into_iter().for_each(|node| cluster.stop(node));
     one(&work, "Clark/E.CR3", 8, 20_000);
-    recorded(&cluster, &work);
     let files = tree(&work);
+    fs::rename(work.join("Baker"), work.join("Baker wedding")).expect("renamed");
+    recorded(&cluster, &work);
     cluster.stop("studio");
     let drives = ["ssd", "hdd"].map(|media| (cluster.volume("studio", media), cluster.place(media)));
     drives.iter().for_each(|(old, found)| fs::rename(old, found).expect("it survives"));
@@ -147,6 +149,7 @@ fn a_drive_that_turns_up_after_a_takeover_brings_its_work_into_the_folder() {
     cluster.until("laptop", "it has seen the work", |status| status["not_backed_up"]["files"] != 0);
     cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
     assert_same(&files, &work);
+    assert!(!work.join("Baker wedding").exists(), "a job that is back gets no empty twin");
 }
 
 #[test]

@@ -134,7 +134,8 @@ pub fn status(
     all_warnings.extend(buckets.iter().filter_map(BucketDoc::trouble));
     all_warnings.extend(gathered.buckets.ignored_parts(&buckets));
     all_warnings.extend(warnings::unconfirmed(engine, &nodes, &buckets));
-    all_warnings.extend(warnings::gone_for_good(&nodes, &silent, &documents));
+    all_warnings
+        .extend(warnings::gone_for_good(&nodes, &silent, &documents).filter(|_| node.lacks_shards_now()));
     all_warnings.extend(extras.advice);
     all_warnings.extend(moving);
     all_warnings.extend(gathered.guest_warnings.iter().cloned());

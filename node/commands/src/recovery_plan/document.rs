@@ -10,6 +10,7 @@ use safelight_core::recovery::{Computer, Fit, Predecessor};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::old_drives;
 use crate::app::App;
 use crate::overview::document::StatusDoc;
 use crate::overview::volumes::VolumeState;
@@ -108,15 +109,19 @@ impl RecoveryDoc {
             verdict: status.verdict,
             next: None,
         };
-        let obstacles = obstacles(app, survey, &status);
+        let lacks_shards = app.engine.core.ask(|node| node.lacks_shards_now()).await?;
+        let obstacles = obstacles(app, survey, &status, lacks_shards);
+        let old_drives = old_drives::plugged_in(app).await?;
         let folder_step = document.folders.iter().find_map(|folder| folder.next_step(survey.predecessor()));
         document.next = obstacles
             .first()
             .cloned()
             .or(folder_step)
             .or_else(|| question_on_silence(survey))
-            .or_else(|| remedy(&status));
+            .or_else(|| remedy(&status))
+            .or_else(|| old_drives.first().cloned());
         document.cautions = obstacles;
+        document.cautions.extend(old_drives);
         if let Some(old) =
             survey.predecessor().map(|old| old.id).filter(|id| survey.plan.gives_up.contains(id))
         {
@@ -285,7 +290,7 @@ impl FolderDoc {
 }
 
 /// The steps that the owner must take before all photos can be read.
-fn obstacles(app: &App, survey: &Survey, status: &StatusDoc) -> Vec<Notice> {
+fn obstacles(app: &App, survey: &Survey, status: &StatusDoc, lacks_shards: bool) -> Vec<Notice> {
     let mut all = Vec::new();
     let thefts = Withdrawn::here(&app.engine.store).stolen;
     if let Some(old) =
@@ -304,6 +309,10 @@ fn obstacles(app: &App, survey: &Survey, status: &StatusDoc) -> Vec<Notice> {
     if is_reading_a_bucket && !unreadable.is_empty() {
         all.push(notice!(
             "Safelight is still reading your bucket, so some shoots look out of reach for now."
+        ));
+    } else if !lacks_shards && !unreadable.is_empty() {
+        all.push(notice!(
+            "Safelight is still checking the pieces at your other places, so some shoots look out of reach for now."
         ));
     } else if let Some(first) = unreadable.first() {
         let names = Vec::from_iter(unreadable.iter().filter_map(|shoot| shoot.name.clone()));

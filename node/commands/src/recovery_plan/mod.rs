@@ -5,6 +5,7 @@
 
 pub mod document;
 mod follow;
+mod old_drives;
 pub(crate) mod worker;
 
 use std::sync::Arc;

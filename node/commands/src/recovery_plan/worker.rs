@@ -132,6 +132,7 @@ pub(super) async fn carry_out(app: &Arc<App>) -> Result<(), Failure> {
         steps.extend(note_on_room(app, reserved).await?);
     }
     steps.extend(orphaned_folders(app, &survey).await?);
+    steps.extend(super::old_drives::plugged_in(app).await?);
     let drives = answering_drives(app).await?;
     let is_open = |folder: &FolderDoc| match folder.state {
         FolderState::NoDrive | FolderState::NoRoom | FolderState::Restoring => true,

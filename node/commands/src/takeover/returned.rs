@@ -12,10 +12,12 @@ use safelight_library::Library;
 use safelight_library::backlog::file_gap;
 use safelight_library::checkout::drive::stat;
 use safelight_library::checkout::origins::is_plain_copy;
+use safelight_library::journal::lineage;
 use safelight_library::store::with_store;
 use safelight_library::watches::WatchSettings;
 use safelight_platform::device::mounted;
-use safelight_store::db::backlog::Inlet;
+use safelight_proto::id::NodeId;
+use safelight_store::db::backlog::{Gap, Inlet};
 use safelight_store::{Store, StoreError};
 use walkdir::{DirEntry, WalkDir};
 
@@ -44,6 +46,7 @@ impl Worker for ReturnedFolders {
     async fn work(&mut self) -> Result<Next, Failure> {
         let mut gaps = self.0.backlog.gaps(&inlet());
         let system_drive = self.0.engine.home.mount().to_owned();
+        let predecessor = lineage(&self.0.engine.store, self.0.engine.me).get(1).copied();
         let (gaps, absent, next) = with_store(&self.0.engine, move |store| {
             let away = unprotected(store)?;
             let protected = WatchSettings::protected(store);
@@ -53,9 +56,10 @@ impl Worker for ReturnedFolders {
             }
             for (former, _) in away.iter().filter(|(_, found)| found.is_none()) {
                 let Some(path) = unprotected_destination(store, former, &system_drive) else { continue };
-                let key = path.display().to_string();
-                if !gaps.contains_key(&key) && has_new_work(store, former, &path) {
-                    gaps.insert(key, file_gap(advice_on_new_work(store, former, &path), None));
+                let files = count_new_files(store, former, &path);
+                if files > 0 {
+                    let advice = advice_on_new_work(store, former, &path, predecessor);
+                    gaps.insert(path.display().to_string(), Gap { files, ..file_gap(advice, None) });
                 }
             }
             let absent = away
@@ -137,13 +141,13 @@ fn unprotected_destination(store: &Store, former: &FormerFolder, system_drive: &
     (former.here(store).is_none() && !protected.iter().any(|top| path.starts_with(top))).then_some(path)
 }
 
-/// Whether a file was put into `path`, or saved there, since the takeover. Blocks.
-fn has_new_work(store: &Store, former: &FormerFolder, path: &Path) -> bool {
-    let Some(since_ms) = former.taken_over_ms else { return false };
+/// Counts the files that were put into `path`, or saved there, since the takeover. Blocks.
+fn count_new_files(store: &Store, former: &FormerFolder, path: &Path) -> u64 {
+    let Some(since_ms) = former.taken_over_ms else { return 0 };
     let since_ns = (since_ms as i64).saturating_mul(1_000_000);
     // `recover --to` writes its copy after the takeover, and gives each file its old modification time.
     let is_copy = is_plain_copy(store, path);
-    let is_new = |entry: DirEntry| {
+    let is_new = |entry: &DirEntry| {
         entry.file_type().is_file()
             && stat(entry.path())
                 .is_ok_and(|stat| stat.modified_ns > since_ns || (!is_copy && stat.changed_ns > since_ns))
@@ -152,15 +156,21 @@ fn has_new_work(store: &Store, former: &FormerFolder, path: &Path) -> bool {
         !entry.file_name().as_encoded_bytes().starts_with(b".") && !is_clutter(entry.file_name())
     };
     let mut entries = WalkDir::new(path).min_depth(1).into_iter().filter_entry(is_visible).flatten();
-    entries.by_ref().take(MAX_SEARCHED_ENTRIES).any(is_new) || (!is_copy && entries.next().is_some())
+    let found = entries.by_ref().take(MAX_SEARCHED_ENTRIES).filter(is_new).count() as u64;
+    found.max(u64::from(!is_copy && entries.next().is_some()))
 }
 
-fn advice_on_new_work(store: &Store, former: &FormerFolder, path: &Path) -> Notice {
+fn advice_on_new_work(
+    store: &Store,
+    former: &FormerFolder,
+    path: &Path,
+    predecessor: Option<NodeId>,
+) -> Notice {
     notice!(
         "folder-returned",
         "this folder has new work, but is not protected on this computer yet. To restore its old files and protect it: `{}`. To \
          protect it as it is: `{}`",
-        Step::Takeover,
+        predecessor.map_or(Step::Takeover, |old| Step::Replace { node: old.short() }),
         former.step_at(store, path)
     )
 }

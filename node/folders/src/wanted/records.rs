@@ -11,8 +11,8 @@ use crate::lineage::{Author, id, includes};
 use crate::names::beside;
 use crate::scan::Scan;
 use crate::tree::{
-    Edits, Path, Tree, bare, file_at, files, is_frame, is_tombstone, looks_damaged, missing, package,
-    path_of, sound, tombstone,
+    Edits, Path, Tree, ancestors, bare, file_at, files, is_frame, is_tombstone, looks_damaged, missing,
+    package, path_of, sound, tombstone,
 };
 use crate::view::new_work;
 
@@ -138,7 +138,20 @@ pub fn inherit(own: &Tree, theirs: &Tree) -> Edits {
         };
         edits.insert(to, Some(Item::File(record)));
     }
+    drop_hollow_folders(&mut edits, theirs);
     edits
+}
+
+/// Takes back the awaited folders whose files all lie under other paths here. An empty "Smith wedding" beside a full "Smith" would
+/// look like a loss.
+fn drop_hollow_folders(edits: &mut Edits, theirs: &Tree) {
+    let filled = files(theirs).filter(|(key, _)| !is_tombstone(key)).flat_map(|(path, _)| ancestors(path));
+    let mut hollow = BTreeSet::from_iter(filled);
+    let coming = edits.keys().filter(|key| !is_tombstone(key) && !hollow.contains(&key[..]));
+    for folder in Vec::from_iter(coming.flat_map(|path| ancestors(path))) {
+        hollow.remove(folder);
+    }
+    edits.retain(|path, item| !(hollow.contains(&path[..]) && matches!(item, Some(Item::Awaited(_)))));
 }
 
 /// The stems here of those of their photos that have other names here, so that no sidecar comes to lie beside a wrong photo. A photo

@@ -91,7 +91,14 @@ impl State {
         self.is_readable_without(roll, &[])
     }
 
-    /// The same without the drives of these nodes.
+    /// Whether the drives that answer claim too few shards of some roll. If not, a roll that cannot be read only waits for a proof,
+    /// or for the news that a shard has moved.
+    pub fn lacks_shards_now(&self) -> bool {
+        let mut live = self.manifest().rolls().map(|(roll, _)| &roll.roll).filter(|roll| !self.is_dead(roll));
+        live.any(|roll| !self.manifest().has_enough_on(roll, |volume| self.answers(volume)))
+    }
+
+    /// Like [`Self::is_readable_now`], without the drives of these nodes.
     pub fn is_readable_without(&self, roll: &RollId, nodes: &[NodeId]) -> bool {
         let manifest = self.manifest();
         let is_left_out =
