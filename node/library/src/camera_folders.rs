@@ -2,10 +2,14 @@
 
 use std::path::{Path, PathBuf};
 
+use safelight_common::clutter::is_clutter;
+use safelight_core::files::clips::is_sequence_frame;
+use safelight_core::files::clutter::is_system_folder;
 use safelight_drive::folder::marker::Marker;
 use safelight_folders::tree::last_name;
 use safelight_platform::device::{label, removable};
 use safelight_platform::fs::access::is_closed_for_privacy;
+use safelight_platform::path::portable;
 
 /// Where cameras keep photos: every stills camera.
 const PHOTOS: &str = "DCIM";
@@ -13,12 +17,18 @@ const PHOTOS: &str = "DCIM";
 const FILMS: [&str; 7] =
     ["PRIVATE/AVCHD", "PRIVATE/M4ROOT", "M4ROOT", "XDROOT", "BPAV", "CONTENTS/CLIPS001", "CONTENTS/VIDEO"];
 
-/// More signs of a card, too weak to take it in unasked: other folders of video cameras and sound recorders, the endings of what RED and Blackmagic
+/// More signs of a card, too weak by themselves to take it in unasked: other folders of video cameras and sound recorders, the endings of what RED and Blackmagic
 /// write at its top, and how the labels begin that cameras give when they format.
 const OTHER_FOLDERS: [&str; 8] =
     ["AVCHD", "MP_ROOT", "CRM", "XFVC", "PRIVATE/XDROOT", "PRIVATE/SONY", "PRIVATE/PANA_GRP", "FOLDER01"];
 const CLIP_ENDINGS: [&str; 2] = [".RDM", ".BRAW"];
 const LABELS: [&str; 4] = ["EOS_DIGITAL", "CANON_DC", "NIKON ", "LUMIX"];
+/// The folders at the top of Canon's cinema cards, each with the beginning of the names in it.
+const CINEMA_FOLDERS: [(&str, &str); 2] = [("CRM", "REEL_"), ("XFVC", "REEL_")];
+/// Other folders that cinema cameras make.
+const BESIDE_CLIPS: [&str; 5] = ["PROXY", "STILLS", "MISC", "PRIVATE", "CANONMSC"];
+/// So many names in a folder are searched for a frame of a clip.
+const MAX_FRAME_SAMPLES: usize = 16;
 /// So many names at the top of a drive are searched for these signs.
 const MAX_TOP_NAMES: usize = 1000;
 
@@ -46,6 +56,38 @@ pub fn of_cameras(folder: &Path) -> Vec<PathBuf> {
     FILMS.iter().chain([&PHOTOS]).map(|name| folder.join(name)).filter(may_be_there).collect()
 }
 
+/// The clips at the top of a cinema camera's card. Empty if the drive has any other folder there, as an editor's drive does. Blocks.
+pub fn of_cinema_cameras(drive: &Path) -> Vec<PathBuf> {
+    let mut clips = Vec::new();
+    for entry in drive.read_dir().into_iter().flatten().take(MAX_TOP_NAMES).flatten() {
+        let path = entry.path();
+        let name = label(&path).to_uppercase();
+        let is_clip = CLIP_ENDINGS.iter().any(|ending| name.ends_with(ending))
+            || CINEMA_FOLDERS.iter().any(|(top, inside)| name == *top && has_entry(&path, inside))
+            || is_sequence(&path);
+        let is_neutral =
+            name.starts_with('.') || BESIDE_CLIPS.contains(&&*name) || is_clutter(&entry.file_name());
+        if is_clip {
+            clips.push(path);
+        } else if path.is_dir() && !is_neutral && !is_system_folder(&entry.file_name()) {
+            return Vec::new();
+        }
+    }
+    clips
+}
+
+/// Whether `folder` has an entry whose name begins with `start`.
+fn has_entry(folder: &Path, start: &str) -> bool {
+    let mut entries = folder.read_dir().into_iter().flatten().take(MAX_TOP_NAMES).flatten();
+    entries.any(|entry| entry.file_name().as_encoded_bytes().starts_with(start.as_bytes()))
+}
+
+/// Whether `folder` holds the frames of a CinemaDNG clip.
+fn is_sequence(folder: &Path) -> bool {
+    let mut entries = folder.read_dir().into_iter().flatten().take(MAX_FRAME_SAMPLES).flatten();
+    entries.any(|entry| is_sequence_frame(&portable(&entry.path())))
+}
+
 /// Whether the drive mounted at `folder` shows any sign of being a camera's card. Blocks.
 pub fn may_be_card(folder: &Path) -> bool {
     let name = label(folder).to_uppercase();
@@ -57,7 +99,8 @@ pub fn made_by_cameras(drive: &Path) -> Vec<PathBuf> {
     let top = drive.read_dir().into_iter().flatten().take(MAX_TOP_NAMES).flatten().map(|entry| entry.path());
     let signs = top.filter(|path| is_sign(&label(path).to_uppercase()));
     let others = OTHER_FOLDERS.iter().map(|name| drive.join(name)).filter(|folder| folder.is_dir());
-    of_cameras(drive).into_iter().chain(others).chain(signs).collect()
+    let sequences = of_cinema_cameras(drive).into_iter().filter(|clip| is_sequence(clip));
+    of_cameras(drive).into_iter().chain(others).chain(signs).chain(sequences).collect()
 }
 
 fn is_sign(name: &str) -> bool {

@@ -12,7 +12,8 @@ const RAWS: &[&str] = &[
 ];
 /// Pictures that cameras write, and editors too.
 const PICTURES: &[&str] = &["jpg", "jpeg", "jpe", "heic", "heif", "hif", "avif", "jxl", "dng", "insp"];
-const FILMS: &[&str] = &["mp4", "mov", "m4v", "avi", "mts", "m2ts", "mpg", "mxf", "insv", "3gp"];
+const FILMS: &[&str] =
+    &["mp4", "mov", "m4v", "avi", "mts", "m2ts", "mpg", "mxf", "insv", "3gp", "r3d", "crm"];
 
 /// A path in two: what it shares with the files that belong to it, folders included, and its ending.
 pub fn split(path: &[u8]) -> (&[u8], &[u8]) {
@@ -27,7 +28,8 @@ pub fn split(path: &[u8]) -> (&[u8], &[u8]) {
 
 /// Pictures that editors and scanners write.
 const EDITED: &[&str] = &["png", "tif", "tiff", "webp", "gif", "psd", "psb"];
-const SIDECARS: &[&str] = &["xmp", "aae", "thm", "wav", "lrv", "dop", "pp3", "cos"];
+const SIDECARS: &[&str] =
+    &["xmp", "aae", "thm", "wav", "lrv", "dop", "pp3", "cos", "acr", "on1", "rmd", "sidecar"];
 
 /// What a file is, the most original first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -18,6 +18,7 @@
 //! 7. A card cannot edit: another reading of a file never replaces a sound one (`readings`).
 
 pub mod arrivals;
+pub mod clips;
 pub mod clutter;
 mod decide;
 mod endings;

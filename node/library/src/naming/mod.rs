@@ -7,6 +7,7 @@ mod tests;
 
 use std::collections::BTreeMap;
 
+use safelight_core::files::clips::Clips;
 use safelight_core::files::structure::InStructure;
 use safelight_core::files::{is_litter, split};
 use safelight_folders::names::Stems;
@@ -60,7 +61,7 @@ impl Rules {
         store.keep_document(KEY, self)
     }
 
-    /// All files of a shoot in groups, each with the name that its template gives. A video card is one group.
+    /// All files of a shoot in groups, each with the name that its template gives. A video card or a clip's folder is one group.
     pub fn groups(&self, shoot: &str, files: &[Listed<'_>]) -> Vec<NamedGroup> {
         let template = |photo: &Entry| of_camera(&self.cameras, &photo.details).unwrap_or(&self.template);
         // "IMG_1 (2)" tells two cameras apart in the library. Here they may not meet.
@@ -72,14 +73,21 @@ impl Rules {
             [&stem[..stem.iter().rposition(|byte| *byte == b'/').map_or(0, |at| at + 1)], name].concat()
         };
         let (mut named, mut cards) = (Vec::new(), BTreeMap::<_, Vec<(usize, Vec<u8>)>>::new());
+        let clips = Clips::among(files.iter().map(|file| file.path));
         for group in groups(files) {
             let photo = &files[group[0]];
-            if let Some(card) = InStructure::of(photo.path) {
+            if let Some(card) = InStructure::of(photo.path).or_else(|| clips.folder_of(photo.path)) {
                 let below = |at: usize| (at, files[at].path[card.above.len() + card.root.len()..].to_vec());
                 cards
                     .entry((photo.version_of.is_some(), card.above, card.root))
                     .or_default()
                     .extend(group.into_iter().map(below));
+                continue;
+            }
+            if let Some((film, own)) = clips.braw_of(photo.path) {
+                let stem = beside(&files[film], &SafePath::new(own, true).to_bytes());
+                let ending = |at: usize| (at, split(files[at].path).1.to_vec());
+                named.push(NamedGroup { stem, files: group.into_iter().map(ending).collect() });
                 continue;
             }
             let own = split(photo.path).0;

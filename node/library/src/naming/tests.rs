@@ -68,6 +68,30 @@ fn every_token_is_filled_in() {
 }
 
 #[test]
+fn clips_keep_the_cameras_names_under_any_template() {
+    let kept = [
+        ("A001_0613XY.RDM/", "A001_C001_0613AB.RDC/A001_C001_0613AB_001.R3D"),
+        ("A001_0613XY.RDM/", "A001_C001_0613AB.RDC/A001_C001_0613AB_002.R3D"),
+        ("A001_0613XY.RDM/", "A001_C001_0613AB.RDC/A001_C001_0613AB.RMD"),
+        ("CINEMA/", "B001_002/B001_002_20261121_000001.DNG"),
+        ("CINEMA/", "B001_002/B001_002_20261121_000002.DNG"),
+        ("CINEMA/", "B001_002/B001_002_20261121.WAV"),
+        ("CRM/", "REEL_001/C001C001_261121AB_CANON.CRM"),
+        ("CRM/", "REEL_001/C001C001_261121AB_CANON.XML"),
+        ("", "D001_11211430_C001.braw"),
+        ("", "D001_11211430_C001.sidecar"),
+        ("", "Proxy/D001_11211430_C001.mp4"),
+    ];
+    let clips = kept.iter().map(|(above, path)| file(&format!("{above}{path}"), Some(0)));
+    let entries = clips.chain([file("Smith/Smith_0001.dng", Some(0))]).collect();
+    let names = named(&only("{shoot}/{date:%Y}{ext:lower}"), "Film", vec![entries]);
+    for (above, path) in kept {
+        assert_eq!(names[&format!("{above}{path}")], format!("Film/{path}"));
+    }
+    assert_eq!(names["Smith/Smith_0001.dng"], "Film/2026.dng", "renamed photos are no clip");
+}
+
+#[test]
 fn what_is_no_template_is_refused() {
     for text in [
         "",
