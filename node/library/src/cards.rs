@@ -11,12 +11,12 @@ use safelight_drive::volumes::mounts::find_on;
 use safelight_engine::Engine;
 use safelight_media::Want;
 use safelight_platform::device::removable;
-use safelight_platform::fs::times::{modified_ns, nanoseconds};
+use safelight_platform::fs::times::nanoseconds;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use crate::camera_folders::may_be_card;
-use crate::camera_folders::{has_volume, of_cameras};
+use crate::camera_folders::{has_volume, of_cameras, of_cinema_cameras};
 use crate::ingest::listed::Listed;
 use crate::ingest::survey::{Found, sources};
 use crate::listing::date::clock;
@@ -54,7 +54,12 @@ pub fn plugged_in() -> BTreeSet<(PathBuf, String)> {
 
 /// Blocks.
 fn is_card(drive: &Path) -> bool {
-    !of_cameras(drive).is_empty() && !has_volume(drive)
+    !recordings_on(drive).is_empty() && !has_volume(drive)
+}
+
+/// The folders and clips that cameras have written to the drive. Blocks.
+fn recordings_on(drive: &Path) -> Vec<PathBuf> {
+    [of_cameras(drive), of_cinema_cameras(drive)].concat()
 }
 
 /// Whether one of this computer's volumes is on the drive, however deep. Blocks.
@@ -93,13 +98,11 @@ pub async fn card_at(engine: &Arc<Engine>, folder: &Path, reporter: &Reporter) -
     Some(card)
 }
 
-/// By names, sizes and dates. The newest alone proves nothing: it may be left over from a camera whose clock is ahead.
+/// The newest alone proves nothing: it may be left over from a camera whose clock is ahead.
 async fn has_all_frames(engine: &Arc<Engine>, shoot: &str, card: PathBuf) -> bool {
     let listed = Listed::of(engine, shoot).await.unwrap_or_default();
     let is_listed = move |(_, found)| match found {
-        Found::File(file) if FileKind::of(file.name_bytes()).is_frame() => {
-            file.path.metadata().is_ok_and(|meta| listed.like(&file, modified_ns(&meta)).is_some())
-        }
+        Found::File(file) if FileKind::of(file.name_bytes()).is_frame() => listed.recognises(&file),
         _ => true,
     };
     blocking(move || sources(&[card]).all(is_listed)).await
@@ -107,7 +110,7 @@ async fn has_all_frames(engine: &Arc<Engine>, shoot: &str, card: PathBuf) -> boo
 
 /// A card by its listing, and the newest photo or film of each of its folders; the newest of all last.
 fn card(folder: &Path, reporter: &Reporter) -> Option<(CardDoc, Vec<PathBuf>)> {
-    let of_cameras = Some(of_cameras(folder)).filter(|made| !made.is_empty())?;
+    let of_cameras = Some(recordings_on(folder)).filter(|made| !made.is_empty())?;
     reporter.progress(Progress { phase: format!("looking at {}", folder.display()), ..Progress::default() });
     let (mut files, mut bytes, mut newest) = (0, 0, BTreeMap::<_, Option<(SystemTime, PathBuf)>>::new());
     for entry in walk(&[folder.to_owned()]).take_while(|_| !reporter.is_cancelled()) {
@@ -171,6 +174,24 @@ mod tests {
         let spec = VolumeSpec { library: LibraryId([1; 32]), media: None, capacity: None, site: None };
         FsVolume::create(&backup, spec).await.unwrap().shutdown().await;
         assert!(!is_card(drive.path()));
+    }
+
+    #[test]
+    fn a_cinema_card_is_one_and_an_editors_drive_with_its_clips_is_none() {
+        for clip in [
+            "A001_0613XY.RDM/A001_C001_0613AB.RDC/A001_C001_0613AB_001.R3D",
+            "A001_06131200_C001.braw",
+            "A001_06131200_C002/A001_06131200_C002_000000.dng",
+            "CRM/REEL_001/A001C001_260613AB_CANON.CRM",
+        ] {
+            let drive = tempfile::tempdir().unwrap();
+            let path = drive.path().join(clip);
+            fs::create_dir_all(path.parent().unwrap()).and_then(|()| fs::write(path, "film")).unwrap();
+            let (reporter, _reports) = Reporter::new(Duration::from_secs(1));
+            assert!(card(drive.path(), &reporter).is_some_and(|(card, _)| card.day.is_some()), "{clip}");
+            fs::create_dir(drive.path().join("Projects")).unwrap();
+            assert!(!is_card(drive.path()), "{clip}");
+        }
     }
 
     #[test]

@@ -238,3 +238,13 @@ fn photos_dragged_to_another_job_outlast_the_freeing_and_deletion_of_their_shoot
     assert_ne!(cluster.ask("studio", &words!["delete", "Smith"]).code, Some(0));
     until_files(&cluster, "Smith", 3);
 }
+
+#[test]
+fn a_card_that_still_has_the_last_job_names_its_shoot() {
+    let (cluster, _) = studio();
+    let card = cluster.place("card");
+    let ingest = |shoot: &str| cluster.ask("studio", &words!["ingest", card, "--shoot", shoot]).err;
+    assert!(!ingest("Smith").contains("already in"));
+    write(&card, "DCIM/IMG_9.NEF", b"the next client");
+    assert!(ingest("Jones").contains("already in 'Smith'"));
+}

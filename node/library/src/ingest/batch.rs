@@ -54,6 +54,8 @@ pub struct Tally {
     pub by_rule: FileTally,
     /// Known files that were not read.
     pub passed_over: Vec<Content>,
+    /// Photos that were new to this shoot but not to the library: one for each roll that stores any.
+    pub from_elsewhere: BTreeMap<RollId, Content>,
     /// The other files that the library has now.
     pub files: Vec<TakenFile>,
     /// Files taken in and not taken in, by the place of the named path that they belong to.
@@ -84,6 +86,7 @@ impl Tally {
         self.other_copies += other.other_copies;
         self.rolls.extend(other.rolls);
         self.sources.extend(other.sources);
+        self.from_elsewhere.extend(other.from_elsewhere);
         self.files.extend(other.files);
         for (root, (taken, failed)) in other.by_root {
             let all = self.by_root.entry(root).or_default();

@@ -1,7 +1,7 @@
 //! One file: recognised and referred to, or read into the roll being written.
 
 use safelight_common::notice::public;
-use safelight_common::{Notice, notice};
+use safelight_common::{Content, Notice, notice};
 use safelight_core::files::{Mismatch, Rank, is_litter};
 use safelight_media::Want;
 use safelight_proto::catalog::{Details, Entry, Extent};
@@ -161,6 +161,10 @@ impl Worker {
                     ..described
                 };
                 structure = Some(found);
+                let roll = known.extents.first().and_then(|extent| extent.roll);
+                if let Some(roll) = roll.filter(|_| Kind::of(source.name_bytes()).is_frame()) {
+                    self.batch.tally.from_elsewhere.insert(roll, Content::of(&file));
+                }
                 self.copier.copy(&source.path, hash);
                 self.add(Entry { extents: known.extents, details, ..file.clone() }, source);
             }

@@ -1,12 +1,12 @@
 //! Files that a shoot has by the look of them: name, size and date. That is enough to pass a file over, and never to call a card safe.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use safelight_common::{Content, Failure};
 use safelight_core::files::Rank;
 use safelight_engine::Engine;
-use safelight_platform::fs::times::Times;
+use safelight_platform::fs::times::{Times, modified_ns};
 use safelight_proto::catalog::{Catalog, Entry};
 use safelight_proto::id::{Hash, RollId};
 
@@ -27,6 +27,8 @@ pub struct Listed {
     files: HashMap<Looks, ListedFile>,
     /// Those in the trash, by name and length alone.
     deleted: HashMap<(Vec<u8>, u64), Content>,
+    /// The length and the hash of the first bytes of each file.
+    heads: HashSet<(u64, [u8; 16])>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -81,6 +83,7 @@ impl Listed {
                 if custody == Custody::Deleted {
                     listed.deleted.insert((entry.path_bytes().to_vec(), entry.bytes), content);
                 }
+                listed.heads.insert((entry.bytes, entry.head));
                 listed.files.insert((entry.path_bytes().to_vec(), entry.bytes, entry.modified_ns), file);
             }
         }
@@ -92,7 +95,15 @@ impl Listed {
         self.files.get(&(source.name_bytes().to_vec(), source.len, Some(modified_ns))).copied()
     }
 
-    /// The same, or else a deleted file of another date, as after copying a folder. That one has to be compared by its content.
+    /// Whether the shoot has had this file. If its date differs, its first bytes decide: FAT and exFAT shift dates by hours when
+    /// the time zone changes. Blocks.
+    pub fn recognises(&self, source: &Source) -> bool {
+        let has_head =
+            || Content::read_head(&source.path).is_ok_and(|head| self.heads.contains(&(source.len, head)));
+        source.path.metadata().is_ok_and(|meta| self.like(source, modified_ns(&meta)).is_some()) || has_head()
+    }
+
+    /// Like [`Self::like`], or else a deleted file of another date, as after copying a folder. That one has to be compared by its content.
     pub fn like_or_deleted(&self, source: &Source, modified_ns: i64) -> Option<ListedFile> {
         self.like(source, modified_ns).or_else(|| {
             let content = *self.deleted.get(&(source.name_bytes().to_vec(), source.len))?;

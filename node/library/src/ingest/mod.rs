@@ -41,6 +41,7 @@ mod known;
 pub mod listed;
 mod named;
 pub mod options;
+mod other_shoots;
 mod outcome;
 pub(crate) mod pieces;
 pub(crate) mod place;
@@ -274,6 +275,8 @@ async fn ingest_with(
     passed_over.into_values().for_each(|(roll, place)| files.add(roll, [place]));
     if is_card {
         rest_of_card::check(library, request.paths(), &mut taken, &mut files, reporter).await?;
+        let photos = taken.from_elsewhere.values().copied().collect();
+        other_shoots::report(&library.engine, &shoot.name, photos, reporter).await;
         keep_files(&library.engine, outcome::known_before(&taken, &files)).await?;
     }
     let stored = taken.new + taken.known > 0;
