@@ -162,9 +162,11 @@ pub fn has_rotted(path: &[u8], record: &FileItem, now: &FileItem) -> bool {
         && record.hash != now.hash
 }
 
-/// The rotten photos that lie at new paths: old path and record, by the new one. A photo that was not known to be rotten shows it
-/// by its time of change, which stays when only its folder is renamed, or by its head, where an edit that keeps length and date would be.
-pub fn moved_rot<'a>(
+/// The photos whose bytes have changed although their lengths and dates have not: old path and record, by the present path.
+///
+/// An edit that keeps both changes only metadata, which is in a photo's head. Damage in the head shows by the time of change, which
+/// stays when only the photo's folder is renamed.
+pub fn find_rot<'a>(
     scan: &'a Scan,
     settling: &Settling,
     moves: &Moves<'_>,
@@ -175,10 +177,17 @@ pub fn moved_rot<'a>(
             gone.entry((file.bytes, file.modified_ns)).or_default().push((&path[..], file));
         }
     }
-    let new =
-        scan.changed.iter().filter(|path| scan.record(path).is_none() && !moves.from.contains_key(&path[..]));
+    let new = scan.changed.iter().filter(|path| !moves.from.contains_key(&path[..]));
     new.filter_map(|path| {
         let now = &settling.reading(path).filter(|now| !now.is_known)?.file;
+        if let Some(file) = scan.record(path) {
+            let is_in_place =
+                file.presence == Presence::There && file.other.is_none() && !moves.left.contains(&path[..]);
+            let has_same_head =
+                (file.bytes, file.modified_ns, file.head) == (now.bytes, now.modified_ns, now.head);
+            let is_rot = is_frame(path) && is_in_place && has_same_head && file.hash != now.hash;
+            return is_rot.then_some((&path[..], (&path[..], file)));
+        }
         let is_it = |(old, file): &mut (&[u8], &FileItem)| {
             let has_name = last_name(old) == last_name(path);
             let is_untouched = file.changed_ns.is_some() && file.changed_ns == now.changed_ns;

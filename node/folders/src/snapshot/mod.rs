@@ -11,7 +11,7 @@ use safelight_proto::id::Hash;
 use safelight_proto::journal::{Doubt, FileItem, Item, Presence, Suspicion};
 
 pub use self::damage::rotten;
-use self::damage::{Damage, counts, has_rotted, has_shrunk, moved_rot};
+use self::damage::{Damage, counts, find_rot, has_rotted, has_shrunk};
 use self::moves::Moves;
 use crate::disk::Found;
 use crate::lineage::Author;
@@ -57,7 +57,7 @@ pub struct Snapshot {
 
 pub fn snapshot(scan: &Scan, settling: &Settling, cx: &Context<'_>) -> Snapshot {
     let moves = Moves::find(scan, settling);
-    let rot = if cx.is_trusted { Default::default() } else { moved_rot(scan, settling, &moves) };
+    let rot = if cx.is_trusted { Default::default() } else { find_rot(scan, settling, &moves) };
     let damage = Damage::find(scan, settling, &moves, cx);
     let is_churn =
         |path: &[u8]| package(path).is_some_and(|own| scan.found.contains_key(own)) && !is_frame(path);

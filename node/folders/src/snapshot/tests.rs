@@ -75,31 +75,41 @@ fn an_awaited_photo_that_differs_only_behind_its_head_has_rotted() {
 }
 
 #[test]
-fn a_sorted_photo_with_its_length_date_and_head_but_other_bytes_has_rotted() {
-    let sorted = |file: FileItem| {
-        let (mut scan, mut settling, none) = (Scan::default(), Settling::default(), &BTreeSet::new());
-        let [old, new] = ["1.CR3", "best/first.CR3"].map(Path::from);
-        scan.recorded.insert(old.clone(), Item::File(photo(1)));
-        scan.found.insert(new.clone(), Found::File(Stat::default()));
-        scan.changed.extend([old, new.clone()]);
-        settling.observe(&scan, 0, 0);
-        settling.note(
-            &new,
-            Some(Reading { file, is_flawed: false, is_blank: false, is_known: false, is_stored: false }),
+fn a_photo_with_its_length_date_and_head_but_other_bytes_has_rotted_wherever_it_lies() {
+    for now_at in ["1.CR3", "best/first.CR3"] {
+        let scanned = |file: FileItem| {
+            let (mut scan, mut settling, none) = (Scan::default(), Settling::default(), &BTreeSet::new());
+            let [old, new] = ["1.CR3", now_at].map(Path::from);
+            scan.recorded.insert(old.clone(), Item::File(photo(1)));
+            scan.found.insert(new.clone(), Found::File(Stat::default()));
+            scan.changed.extend([old, new.clone()]);
+            settling.observe(&scan, 0, 0);
+            settling.note(
+                &new,
+                Some(Reading { file, is_flawed: false, is_blank: false, is_known: false, is_stored: false }),
+            );
+            let author = Author { run: 1, nonce: 1 };
+            let next = snapshot(
+                &scan,
+                &settling,
+                &Context {
+                    author,
+                    now_ms: 0,
+                    files: 1,
+                    frames: 1,
+                    sound: none,
+                    lost: none,
+                    is_trusted: false,
+                },
+            );
+            (next.to_store.len(), next.edits.get(&new).cloned().flatten())
+        };
+        assert_eq!(
+            scanned(FileItem { hash: photo(2).hash, ..photo(1) }),
+            (0, Some(Item::File(rotten(&photo(1), 0))))
         );
-        let author = Author { run: 1, nonce: 1 };
-        let next = snapshot(
-            &scan,
-            &settling,
-            &Context { author, now_ms: 0, files: 1, frames: 1, sound: none, lost: none, is_trusted: false },
-        );
-        (next.to_store.len(), next.edits.get(&new).cloned().flatten())
-    };
-    assert_eq!(
-        sorted(FileItem { hash: photo(2).hash, ..photo(1) }),
-        (0, Some(Item::File(rotten(&photo(1), 0))))
-    );
-    assert_eq!(sorted(FileItem { modified_ns: 1, ..photo(2) }), (1, None), "an edit of its metadata");
+        assert_eq!(scanned(FileItem { modified_ns: 1, ..photo(2) }), (1, None), "an edit of its metadata");
+    }
 }
 
 /// Scans one photo that holds `file` now, and applies the snapshot to `tree`. Returns how many files are stored and held.
