@@ -24,6 +24,7 @@ use safelight_library::folders::FolderChoice;
 use safelight_library::folders::back::{ChangesDoc, Chosen, Refilled, go_back};
 use safelight_library::folders::free::FreedDoc;
 use safelight_library::folders::refill::{Totals, ask_for, count, forget, refill};
+use safelight_library::folders::removed_catalogs::restore_removed_catalogs;
 use safelight_library::folders::succession::{fill_from_former, tell_of_other_studios};
 use safelight_library::folders::twins::await_later_saves;
 use safelight_library::layout::Members;
@@ -301,10 +302,12 @@ impl WorkingRestore {
             await_later_saves(folder, reporter).await?;
         }
         let with_freed = !paths.is_empty();
-        if !self.dry_run && !folder.with(move |folder| ask_for(folder, &paths)).await? {
+        let asked = paths.clone();
+        if !self.dry_run && !folder.with(move |folder| ask_for(folder, &asked)).await? {
             return Err(Failure::usage("the folder has had nothing at such a path").next(Step::History));
         }
-        refill(
+        let mut refilled = restore_removed_catalogs(&checkout, paths).await?;
+        let files = refill(
             &checkout,
             Arc::new(move |path, item| {
                 is_meant(path)
@@ -312,8 +315,9 @@ impl WorkingRestore {
                     && (with_freed || item.file().is_none_or(|file| file.presence != Presence::Freed))
             }),
             &first,
-        )
-        .await
+        );
+        refilled.append(files.await?);
+        Ok(refilled)
     }
 }
 

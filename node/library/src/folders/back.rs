@@ -89,6 +89,18 @@ pub async fn go_back(
 }
 
 impl Refilled {
+    pub fn append(&mut self, other: Self) {
+        let ChangesDoc { moment: _, added, replaced, removed, set_aside, unavailable } = other.changes;
+        self.changes.added.extend(added);
+        self.changes.replaced.extend(replaced);
+        self.changes.removed.extend(removed);
+        self.changes.set_aside.extend(set_aside);
+        self.changes.unavailable.extend(unavailable);
+        self.copied.extend(other.copied);
+        self.left_out.extend(other.left_out);
+        self.renamed.extend(other.renamed);
+    }
+
     /// Notes those of the paths at which nothing lies.
     pub(super) async fn note_left_out(&mut self, checkout: &Checkout, mut paths: Vec<String>) {
         let top = checkout.mounted.drive.top.clone();

@@ -14,6 +14,7 @@ pub mod import;
 pub mod namesakes;
 pub mod other_jobs;
 pub mod refill;
+pub mod removed_catalogs;
 pub mod succession;
 pub mod twins;
 
