@@ -1,20 +1,25 @@
 //! `watch exclude`: what is not backed up in working and watched folders.
 
-use std::path::Path;
 use std::sync::Arc;
 
-use safelight_common::{Failure, Outcome, Reporter};
-use safelight_folders::exclude::{Exclusions, fixed_list, literal};
+use safelight_common::units::quoted;
+use safelight_common::{Failure, Notice, Outcome, Reporter, blocking, notice};
+use safelight_folders::exclude::{Exclusions, fixed_list, literal, loosely, with_wildcards};
+use safelight_folders::tree::is_tombstone;
 use safelight_library::checkout::folder::Folder;
 use safelight_library::watches::{Excluded, WatchSettings};
-use safelight_platform::path::portable;
+use safelight_platform::path::{as_typed, portable};
+use safelight_proto::journal::Item;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use walkdir::{DirEntry, WalkDir};
 
 use crate::action::Action;
 use crate::app::App;
 
 const MAX_PATTERNS: usize = 1000;
+/// The limit of the search for files that match a pattern, and are too new or too deep in a left-out folder to have records.
+const MAX_SEARCHED_ENTRIES: usize = 100_000;
 
 /// Leaves files and folders out, or takes that back. Without patterns it only lists.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -39,22 +44,26 @@ impl Action for WatchExclude {
     type Document = ExcludedDoc;
     const MEMBERS_ONLY: bool = false;
 
-    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<ExcludedDoc>, Failure> {
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ExcludedDoc>, Failure> {
+        if self.patterns.len() > MAX_PATTERNS {
+            return Err(Failure::usage(format!("{}; nothing was changed", too_many())));
+        }
         let folders = Folder::all(&app.library);
-        let meant = |typed: &String| {
-            let inside = folders.iter().filter_map(|folder| {
-                Some((&folder.path, Path::new(typed).strip_prefix(folder.now_at()).ok()?))
-            });
-            let inside = inside.filter(|(_, below)| below.parent().is_some());
-            let paths = inside.map(|(top, below)| Excluded {
-                pattern: literal(&portable(below)),
-                folder: Some(top.display().to_string()),
-            });
-            Some(Vec::from_iter(paths))
-                .filter(|paths| !paths.is_empty())
-                .unwrap_or(vec![Excluded { pattern: typed.clone(), folder: None }])
-        };
-        let named: Vec<Excluded> = self.patterns.iter().flat_map(meant).collect();
+        let known = WatchSettings::of(&app.engine.store).excluded;
+        let searched = folders.clone();
+        let (named, warnings) = blocking(move || {
+            let mut named = Vec::new();
+            let mut warnings = Vec::new();
+            for typed in &self.patterns {
+                let meant = interpret(typed, &searched, &known);
+                if !self.remove && !has_match(&meant, &searched)? {
+                    warnings.push(warn_of_no_match(typed, &searched)?);
+                }
+                named.extend(meant);
+            }
+            Ok::<_, Failure>((named, warnings))
+        })
+        .await?;
         if !named.is_empty() {
             let wider = Vec::from_iter(
                 named.iter().filter(|one| one.is_inclusion() != self.remove).map(|one| one.folder.clone()),
@@ -71,11 +80,84 @@ impl Action for WatchExclude {
                 folder.shared.rescan();
             }
         }
+        warnings.into_iter().for_each(|warning| reporter.notice(warning));
         Ok(Outcome::done(ExcludedDoc {
             excluded: WatchSettings::of(&app.engine.store).excluded,
             always: fixed_list(),
         }))
     }
+}
+
+/// A whole path holds for the folders that it lies in, however it was quoted or copied. Anything else is a pattern for all folders.
+/// Blocks.
+fn interpret(typed: &str, folders: &[Folder], known: &[Excluded]) -> Vec<Excluded> {
+    let as_pattern = Excluded { pattern: typed.to_owned(), folder: None };
+    if known.contains(&as_pattern) {
+        return vec![as_pattern];
+    }
+    let path = as_typed(typed.into());
+    let in_folder = |folder: &Folder| {
+        let below = path.strip_prefix(folder.now_at()).ok().filter(|below| below.parent().is_some())?;
+        let folder = Some(folder.path.display().to_string());
+        let exact = Excluded { pattern: literal(&portable(below)), folder };
+        // A name may have a `*` in it.
+        Some(if path.exists() || known.contains(&exact) {
+            exact
+        } else {
+            Excluded { pattern: with_wildcards(&portable(below)), ..exact }
+        })
+    };
+    let paths = Vec::from_iter(folders.iter().filter_map(in_folder));
+    if paths.is_empty() { vec![as_pattern] } else { paths }
+}
+
+/// Whether one of the `patterns` matches anything that its folders have now, or had at their last scan. Blocks.
+fn has_match(patterns: &[Excluded], folders: &[Folder]) -> Result<bool, Failure> {
+    for folder in folders {
+        let settings = WatchSettings { excluded: patterns.to_vec(), ..WatchSettings::default() };
+        let own = settings.patterns_of(&folder.path);
+        // An invalid pattern is refused later.
+        let Some(rules) = Exclusions::new(&own).ok().filter(|_| !own.is_empty()) else { continue };
+        let mut is_recorded = false;
+        folder.recorded(|key, item| {
+            is_recorded =
+                is_recorded || (!is_tombstone(key) && rules.matches(key, matches!(item, Item::Folder(_))));
+            false
+        })?;
+        let top = folder.now_at();
+        let is_match = |entry: DirEntry| {
+            let below = entry.path().strip_prefix(&top).unwrap_or(entry.path());
+            rules.matches(&portable(below), entry.file_type().is_dir())
+        };
+        let entries = WalkDir::new(&top).min_depth(1).into_iter().flatten();
+        if is_recorded || (folder.is_here() && entries.take(MAX_SEARCHED_ENTRIES).any(is_match)) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Proposes a pattern that would match. It is not applied, since a guess must not leave files out of the backup. Blocks.
+fn warn_of_no_match(typed: &str, folders: &[Folder]) -> Result<Notice, Failure> {
+    let guess = Excluded { pattern: loosely(typed), folder: None };
+    Ok(if has_match(std::slice::from_ref(&guess), folders)? {
+        notice!(
+            "pattern-matches-nothing",
+            "The pattern {} matches nothing in your folders now. You may mean this one: {}",
+            quoted(typed.as_ref()),
+            quoted(guess.pattern.as_ref())
+        )
+    } else {
+        notice!(
+            "pattern-matches-nothing",
+            "The pattern {} matches nothing in your folders now. Check its upper and lower case, or give a file's whole path.",
+            quoted(typed.as_ref())
+        )
+    })
+}
+
+fn too_many() -> String {
+    format!("one computer has at most {MAX_PATTERNS} patterns")
 }
 
 fn change(all: &mut Vec<Excluded>, named: Vec<Excluded>, remove: bool) -> Result<(), String> {
@@ -90,9 +172,5 @@ fn change(all: &mut Vec<Excluded>, named: Vec<Excluded>, remove: bool) -> Result
             .map_err(|why| format!("that is no pattern: {why}"))?;
         all.extend((!remove).then_some(one));
     }
-    if all.len() > MAX_PATTERNS {
-        Err(format!("one computer has at most {MAX_PATTERNS} patterns"))
-    } else {
-        Ok(())
-    }
+    if all.len() > MAX_PATTERNS { Err(too_many()) } else { Ok(()) }
 }

@@ -35,6 +35,11 @@ impl Exclusions {
         Ok(Self(Some(builder.build().map_err(|error| error.to_string())?)))
     }
 
+    /// Whether one of the owner's patterns matches `path`, with or without `!`.
+    pub fn matches(&self, path: &[u8], is_folder: bool) -> bool {
+        self.0.as_ref().is_some_and(|own| !own.matched(&*String::from_utf8_lossy(path), is_folder).is_none())
+    }
+
     /// The rule that leaves `path` out. A pattern with `!` goes before the fixed list.
     pub fn rule(&self, path: &[u8], is_folder: bool) -> Option<&'static str> {
         match self.0.as_ref().map(|own| own.matched(&*String::from_utf8_lossy(path), is_folder)) {
@@ -74,9 +79,27 @@ pub fn fixed_list() -> Vec<String> {
 
 /// The pattern for this path alone.
 pub fn literal(path: &[u8]) -> String {
-    let escaped = |letter: char| r"\*?[]{}".contains(letter).then_some('\\').into_iter().chain([letter]);
-    ['/'].into_iter().chain(String::from_utf8_lossy(path).chars().flat_map(escaped)).collect()
+    format!("/{}", escape(&String::from_utf8_lossy(path), r"\*?[]{}"))
 }
+
+/// The pattern for a path in which only `*` and `?` are wildcards.
+pub fn with_wildcards(path: &[u8]) -> String {
+    format!("/{}", escape(&String::from_utf8_lossy(path), r"\[]{}"))
+}
+
+/// What someone who does not know gitignore's syntax probably means by `typed`: these very names, at any depth.
+pub fn loosely(typed: &str) -> String {
+    let names = typed.trim().trim_start_matches("./").replace('\\', "/");
+    let escaped = escape(names.trim_start_matches('/'), "[]{}");
+    format!("**/{escaped}")
+}
+
+fn escape(text: &str, signs: &str) -> String {
+    text.chars()
+        .flat_map(|letter| signs.contains(letter).then_some('\\').into_iter().chain([letter]))
+        .collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -114,5 +137,22 @@ mod tests {
         assert!(rules.rule(b"M.cocatalog/writelock", false).is_some());
         assert_eq!(rules.rule(b"Notes/writelock", false), None);
         assert!(Exclusions::new(&["{a".into()]).is_err());
+    }
+
+    #[test]
+    fn names_with_signs_of_the_syntax_have_a_pattern() {
+        let matches =
+            |pattern: String, path: &str| Exclusions::new(&[pattern]).unwrap().matches(path.as_bytes(), true);
+        for (typed, path) in [
+            ("Export/Web/", "Job/Export/Web"),
+            (r"Export\Web", "Job/Export/Web"),
+            ("Final [print]/", "Job/Final [print]"),
+            ("#1 picks/", "Job/#1 picks"),
+            ("./Scratch", "Job/Scratch"),
+        ] {
+            assert!(!matches(typed.into(), path) && matches(loosely(typed), path), "{typed}");
+        }
+        assert!(matches(with_wildcards(b"[old]/*.tif"), "[old]/a.tif"));
+        assert!(!matches(literal(b"[old]/*.tif"), "[old]/a.tif"));
     }
 }

@@ -8,6 +8,7 @@ use crate::skip::skip;
 use crate::support::camera::shoot;
 use crate::support::{Cluster, fs};
 
+mod catalogs;
 mod drives;
 #[cfg(target_os = "linux")]
 mod identity;
@@ -17,6 +18,7 @@ mod mishaps;
 mod new_work;
 mod outside;
 mod own_writes;
+mod patterns;
 mod renamed;
 #[cfg(target_os = "linux")]
 mod restored;
