@@ -7,7 +7,7 @@ use safelight_common::Failure;
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
 use safelight_folders::history::{History, folders_at};
-use safelight_folders::tree::{Tree, ancestors, bare, is_frame, is_within, last_name, path_of};
+use safelight_folders::tree::{Tree, ancestors, bare, files, is_frame, is_within, last_name, path_of};
 use safelight_folders::view::confined;
 use safelight_folders::wanted::Job;
 use safelight_proto::id::Hash;
@@ -95,8 +95,8 @@ pub struct Layout {
     pub trees: Vec<(History, Tree)>,
     /// What lies in any of them, was culled there, or was saved over.
     ever: HashSet<Key>,
-    /// For each folder, the files of the last removal there, at their paths.
-    last_removed: Vec<Tree>,
+    /// For each folder that the whole job has left, the files of the last removal there, at their paths.
+    pub put_away: Vec<Tree>,
 }
 
 impl Layout {
@@ -113,7 +113,7 @@ impl Layout {
         let ever = past.filter_map(|(_, item)| item.as_ref()?.file()).filter(|file| members.has(file));
         let mut layout = Self {
             trees: Vec::new(),
-            last_removed: Vec::new(),
+            put_away: Vec::new(),
             ever: ever.map(|file| key(file.hash, &file.name)).collect(),
         };
         for (history, mark) in folders_at(&histories, u64::MAX) {
@@ -134,12 +134,16 @@ impl Layout {
             let as_it_lay = |(_, key, file): (u64, &Vec<u8>, _)| {
                 (path_of(key).to_vec(), Item::File(bare(file, Presence::There)))
             };
-            layout.last_removed.push(removed.filter(|(id, ..)| Some(*id) == last).map(as_it_lay).collect());
+            let last_removed = removed.filter(|(id, ..)| Some(*id) == last).map(as_it_lay).collect();
             // The moment may be here before the list that has its newest contents.
             let own = now.into_iter().map(|(_, key, item)| (key, item)).filter(|(_, item)| {
                 members.has_item(item) || item.file().is_some_and(|file| members.is_named_by(file))
             });
-            layout.trees.push((history.clone(), confined(own.collect())));
+            let tree = confined(own.collect());
+            if files(&tree).all(|(_, file)| file.presence == Presence::Removed || file.is_guest) {
+                layout.put_away.push(last_removed);
+            }
+            layout.trees.push((history.clone(), tree));
         }
         layout.trees.sort_by_key(|(_, tree)| std::cmp::Reverse(tree.len()));
         Ok(layout)
@@ -176,7 +180,7 @@ impl Today {
             let [anywhere, here, last] = [
                 trees.into_iter().map(|(_, tree)| tree).collect(),
                 own,
-                std::mem::take(&mut today.layout.last_removed),
+                std::mem::take(&mut today.layout.put_away),
             ]
             .map(|trees| Job::new(Tree::new(), trees, false));
             // A job that has left all folders is shown as it last lay.

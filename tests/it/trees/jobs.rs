@@ -8,7 +8,7 @@ use crate::support::folders::until_files;
 use crate::support::http::Http;
 use crate::support::moments::{state, until_moment};
 use crate::support::photos::write;
-use crate::support::{Cluster, assert_same, column, fs, tree};
+use crate::support::{Cluster, assert_same, column, eventually, fs, tree, warns};
 use crate::web::client::{Client, send};
 use crate::words;
 
@@ -247,4 +247,25 @@ fn a_card_that_still_has_the_last_job_names_its_shoot() {
     assert!(!ingest("Smith").contains("already in"));
     write(&card, "DCIM/IMG_9.NEF", b"the next client");
     assert!(ingest("Jones").contains("already in 'Smith'"));
+}
+
+#[test]
+fn work_from_the_road_comes_home_after_the_laptop_was_cleared() {
+    let (mut cluster, desk) = studio();
+    let job = Path::new("Smith");
+    write(&desk.join(job), "notes.txt", b"bring a ladder");
+    let road = take_along(&mut cluster, &desk);
+    write(&road.join(job), "IMG_1.xmp", b"developed on the train");
+    write(&road.join(job), "Final/best.jpg", b"an export");
+    until_moment(&cluster, "studio", &road, &state(&road));
+    let files = tree(&road);
+    fs::remove_dir_all(road.join(job)).expect("cleared");
+    cluster.until("laptop", "it asks", |status| warns(status, "missing"));
+    cluster.ask("laptop", &words!["working", "forget"]).done();
+    until_moment(&cluster, "studio", &road, &state(&road));
+
+    eventually(|| {
+        cluster.ask("studio", &words!["working", "restore", "Smith"]);
+        (tree(&desk) == files).then_some(()).ok_or_else(|| format!("{:?}", tree(&desk).keys()))
+    });
 }

@@ -99,6 +99,35 @@ impl Job {
         Self { own, sources, is_asked }
     }
 
+    /// Adds the work that was done in folders which the whole job has left since, such as edits on a laptop that was then cleared.
+    /// `trees` are the job's last states there. Only the `latest` versions count, and none that a folder with the job has or has culled.
+    pub fn add_put_away(&mut self, trees: Vec<Tree>, latest: &BTreeSet<Hash>) {
+        let here = Source::of(self.own.clone());
+        let mut kept = BTreeSet::new();
+        let mut culled = BTreeSet::new();
+        for source in self.sources.iter().chain([&here]).filter(|source| source.has_the_job()) {
+            kept.extend(source.offers().map(|offer| offer.file.hash));
+            culled.extend(source.tombstones.iter().map(|(_, file)| file.hash));
+        }
+        let culled = &culled - &kept;
+        let new = &(latest - &kept) - &culled;
+        let is_new = |offer: &Offer| new.contains(&offer.file.hash);
+        for mut source in trees.into_iter().map(Source::of) {
+            for (stem, offers) in &mut source.groups {
+                let is_in_package = |offer: &Offer| package(&[&stem[..], &offer.ending].concat()).is_some();
+                // A package comes as a whole.
+                let has_new_package = offers.iter().any(|offer| is_in_package(offer) && is_new(offer));
+                let has_culled_photo =
+                    offers.iter().any(|offer| is_frame(&offer.ending) && culled.contains(&offer.file.hash));
+                for offer in offers {
+                    offer.is_wanted = !has_culled_photo
+                        && if is_in_package(offer) { has_new_package } else { is_new(offer) };
+                }
+            }
+            self.sources.push(source);
+        }
+    }
+
     /// Its files as they are now, with their paths: without the rejects, and without copies that are behind. Empty where no
     /// folder has the job.
     pub fn today(&self) -> Vec<(Path, &FileItem)> {

@@ -108,6 +108,10 @@ fn job_of(
         .drain(..)
         .filter(|(history, _)| (history.studio, &history.folder) != (engine.me, &history_path(&folder.path)));
     let mut job = Job::new(own, others.map(|(_, tree)| tree).collect(), matches!(part, Part::All));
+    if job.is_asked {
+        let latest = listed.iter().filter(|file| !file.is_earlier).map(|file| file.entry().hash);
+        job.add_put_away(std::mem::take(&mut layout.put_away), &latest.collect());
+    }
 
     let mut saved_over: HashMap<(Vec<u8>, Hash), Vec<Hash>> = HashMap::new();
     for (file, last) in listed.iter().filter_map(|file| Some((file, file.succession?.last_save?))) {
