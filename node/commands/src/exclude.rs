@@ -56,8 +56,8 @@ impl Action for WatchExclude {
             let mut warnings = Vec::new();
             for typed in &self.patterns {
                 let meant = interpret(typed, &searched, &known);
-                if !self.remove && !has_match(&meant, &searched)? {
-                    warnings.push(warn_of_no_match(typed, &searched)?);
+                if !self.remove {
+                    warnings.extend(warning(typed, &meant, &searched)?);
                 }
                 named.extend(meant);
             }
@@ -137,22 +137,39 @@ fn has_match(patterns: &[Excluded], folders: &[Folder]) -> Result<bool, Failure>
     Ok(false)
 }
 
-/// Proposes a pattern that would match. It is not applied, since a guess must not leave files out of the backup. Blocks.
-fn warn_of_no_match(typed: &str, folders: &[Folder]) -> Result<Notice, Failure> {
-    let guess = Excluded { pattern: loosely(typed), folder: None };
-    Ok(if has_match(std::slice::from_ref(&guess), folders)? {
-        notice!(
+/// Says if a pattern misses the files that it seems to name. A better one is only proposed, since a guess must not leave files out
+/// of the backup. Blocks.
+fn warning(typed: &str, meant: &[Excluded], folders: &[Folder]) -> Result<Option<Notice>, Failure> {
+    let matches = has_match(meant, folders)?;
+    let has_brackets = meant.iter().all(|one| one.folder.is_none()) && typed.contains(['[', '{']);
+    if matches && !has_brackets {
+        return Ok(None);
+    }
+    let guess = loosely(typed).map(|pattern| Excluded { pattern, folder: None });
+    let is_guess_better = has_match(guess.as_slice(), folders)?;
+    let guess = guess.filter(|_| is_guess_better).map(|guess| quoted(guess.pattern.as_ref()));
+    let typed = quoted(typed.as_ref());
+    Ok(match (matches, guess) {
+        (true, None) => None,
+        (true, Some(guess)) => Some(notice!(
+            "pattern-has-brackets",
+            "Brackets in a pattern stand for a choice, so {} leaves out other files than those with that very name. To leave out \
+             those, remove this pattern and use: {}",
+            typed,
+            guess
+        )),
+        (false, Some(guess)) => Some(notice!(
             "pattern-matches-nothing",
-            "The pattern {} matches nothing in your folders now. You may mean this one: {}",
-            quoted(typed.as_ref()),
-            quoted(guess.pattern.as_ref())
-        )
-    } else {
-        notice!(
+            "The pattern {} matches nothing in your folders now. To leave out that name wherever it occurs, use: {}",
+            typed,
+            guess
+        )),
+        (false, None) => Some(notice!(
             "pattern-matches-nothing",
-            "The pattern {} matches nothing in your folders now. Check its upper and lower case, or give a file's whole path.",
-            quoted(typed.as_ref())
-        )
+            "The pattern {} matches nothing in your folders now. Check its upper and lower case, or give the whole path of \
+             something inside a protected folder.",
+            typed
+        )),
     })
 }
 

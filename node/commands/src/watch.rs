@@ -3,7 +3,7 @@
 use safelight_folders::tree::files;
 use safelight_library::checkout::folder::Folder;
 use safelight_library::folders::alarm::Alarm;
-use safelight_library::folders::refill::forget;
+use safelight_library::folders::refill::{forget, tell_of_held_damage};
 use safelight_library::listing::as_of::AsOf;
 use safelight_proto::journal::{FileItem, Item, Presence};
 use std::collections::BTreeSet;
@@ -146,7 +146,7 @@ pub struct AcceptedDoc {
 impl Action for WatchAccept {
     type Document = AcceptedDoc;
 
-    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<AcceptedDoc>, Failure> {
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<AcceptedDoc>, Failure> {
         let unreadable = unreadable::all(app);
         // Never both at once: who goes on without a setting has not said that damaged photos were meant.
         if self.unreadable || (self.folder.is_none() && !unreadable.is_empty()) {
@@ -165,6 +165,10 @@ impl Action for WatchAccept {
         for path in &folders {
             forget(&Folder::at(&app.library, Path::new(path)), true).await?;
         }
+        let others = Folder::all(&app.library)
+            .into_iter()
+            .filter(|one| !folders.contains(&one.path.display().to_string()));
+        others.for_each(|folder| tell_of_held_damage(&folder, reporter));
         Ok(Outcome::done(AcceptedDoc { folders, unreadable: Vec::new() }))
     }
 }

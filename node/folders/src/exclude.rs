@@ -88,10 +88,10 @@ pub fn with_wildcards(path: &[u8]) -> String {
 }
 
 /// What someone who does not know gitignore's syntax probably means by `typed`: these very names, at any depth.
-pub fn loosely(typed: &str) -> String {
+pub fn loosely(typed: &str) -> Option<String> {
     let names = typed.trim().trim_start_matches("./").replace('\\', "/");
     let escaped = escape(names.trim_start_matches('/'), "[]{}");
-    format!("**/{escaped}")
+    (!escaped.is_empty()).then(|| format!("**/{escaped}"))
 }
 
 fn escape(text: &str, signs: &str) -> String {
@@ -150,7 +150,7 @@ mod tests {
             ("#1 picks/", "Job/#1 picks"),
             ("./Scratch", "Job/Scratch"),
         ] {
-            assert!(!matches(typed.into(), path) && matches(loosely(typed), path), "{typed}");
+            assert!(!matches(typed.into(), path) && matches(loosely(typed).unwrap(), path), "{typed}");
         }
         assert!(matches(with_wildcards(b"[old]/*.tif"), "[old]/a.tif"));
         assert!(!matches(literal(b"[old]/*.tif"), "[old]/a.tif"));

@@ -7,9 +7,9 @@ use safelight_common::Failure;
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
 use safelight_folders::history::{History, folders_at};
-use safelight_folders::tree::{Tree, ancestors, bare, files, is_frame, is_within, last_name, path_of};
+use safelight_folders::tree::{Tree, ancestors, bare, is_frame, is_within, last_name, path_of};
 use safelight_folders::view::confined;
-use safelight_folders::wanted::Job;
+use safelight_folders::wanted::{Job, Source};
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Item, Presence};
 use safelight_store::{Store, StoreError};
@@ -140,7 +140,7 @@ impl Layout {
                 members.has_item(item) || item.file().is_some_and(|file| members.is_named_by(file))
             });
             let tree = confined(own.collect());
-            if files(&tree).all(|(_, file)| file.presence == Presence::Removed || file.is_guest) {
+            if !Source::of(tree.clone()).has_the_job() {
                 layout.put_away.push(last_removed);
             }
             layout.trees.push((history.clone(), tree));

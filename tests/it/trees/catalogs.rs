@@ -21,8 +21,9 @@ fn a_deleted_catalog_comes_back_as_it_last_was() {
     let part = words!["working", "restore", "--only", "Lightroom/Main.lrcat-data/000001.sst"];
     assert!(cluster.ask("studio", &part).failed(2).0.contains("--as-of"));
 
-    fs::remove_file(work.join("Lightroom/Main.lrcat")).expect("deleted");
     fs::remove_dir_all(work.join("Lightroom/Main.lrcat-data")).expect("deleted");
+    recorded(&cluster, &work);
+    fs::remove_file(work.join("Lightroom/Main.lrcat")).expect("deleted");
     recorded(&cluster, &work);
     cluster.ask("studio", &words!["working", "restore", "--only", "Lightroom/Main.lrcat"]).done();
     assert_same(&files, &work);

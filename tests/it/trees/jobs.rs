@@ -259,7 +259,9 @@ fn work_from_the_road_comes_home_after_the_laptop_was_cleared() {
     write(&road.join(job), "Final/best.jpg", b"an export");
     until_moment(&cluster, "studio", &road, &state(&road));
     let files = tree(&road);
-    fs::remove_dir_all(road.join(job)).expect("cleared");
+    for path in files.keys().filter(|path| !path.ends_with("notes.txt")) {
+        fs::remove_file(road.join(path)).expect("cleared");
+    }
     cluster.until("laptop", "it asks", |status| warns(status, "missing"));
     cluster.ask("laptop", &words!["working", "forget"]).done();
     until_moment(&cluster, "studio", &road, &state(&road));
@@ -268,4 +270,23 @@ fn work_from_the_road_comes_home_after_the_laptop_was_cleared() {
         cluster.ask("studio", &words!["working", "restore", "Smith"]);
         (tree(&desk) == files).then_some(()).ok_or_else(|| format!("{:?}", tree(&desk).keys()))
     });
+}
+
+#[test]
+fn a_job_that_was_cleared_from_the_laptop_comes_when_it_takes_over() {
+    let (mut cluster, desk) = studio();
+    write(&desk, "Smith/notes.txt", b"bring a ladder");
+    let road = take_along(&mut cluster, &desk);
+    let clear = || {
+        fs::remove_dir_all(road.join("Smith")).expect("cleared");
+        cluster.until("laptop", "it asks", |status| warns(status, "missing"));
+        cluster.ask("laptop", &words!["working", "forget"]).done();
+    };
+    clear();
+    cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
+    assert_same(&tree(&desk), &road);
+
+    clear();
+    cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
+    assert!(!road.join("Smith").exists(), "what she removes after the takeover stays removed");
 }

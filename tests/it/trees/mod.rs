@@ -22,6 +22,8 @@ mod patterns;
 mod renamed;
 #[cfg(target_os = "linux")]
 mod restored;
+#[cfg(target_os = "linux")]
+mod set_aside;
 
 /// A studio whose working folder has "Smith": three photos, each with a RAW, a JPEG and a sidecar.
 fn studio() -> (Cluster, PathBuf) {

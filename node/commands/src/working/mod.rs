@@ -23,7 +23,7 @@ use safelight_library::checkout::{Checkout, Manner};
 use safelight_library::folders::FolderChoice;
 use safelight_library::folders::back::{ChangesDoc, Chosen, Refilled, go_back};
 use safelight_library::folders::free::FreedDoc;
-use safelight_library::folders::refill::{Totals, ask_for, count, forget, refill};
+use safelight_library::folders::refill::{Totals, ask_for, count, forget, refill, tell_of_held_damage};
 use safelight_library::folders::removed_catalogs::restore_removed_catalogs;
 use safelight_library::folders::succession::{fill_from_former, tell_of_other_studios};
 use safelight_library::folders::twins::await_later_saves;
@@ -160,7 +160,8 @@ impl Action for Working {
                     resume::call_off(app, &folder).await;
                     // What it takes over from a lost computer is meant, too. One that is away can be answered for all the same.
                     let _ = Checkout::begin(&folder, Manner::Preview, reporter).await;
-                    forget(&folder, false).await?
+                    forget(&folder, false).await?;
+                    tell_of_held_damage(&folder, reporter);
                 }
                 WorkingStep::Free { shoots, dry_run, fewer_copies } => {
                     (wants_all, freed) =

@@ -64,9 +64,15 @@ impl Source {
         self.groups.iter().flat_map(|(_, offers)| offers)
     }
 
-    /// Else the whole job was taken out of that folder, and its tombstones are no rejects.
-    fn has_the_job(&self) -> bool {
+    fn has_any_of_the_job(&self) -> bool {
         self.offers().any(|offer| !offer.file.is_guest)
+    }
+
+    /// False if the job was taken out of that folder, even if a catalog or a note was left behind. Then its tombstones are no rejects.
+    pub fn has_the_job(&self) -> bool {
+        let has_photo = self.offers().any(|offer| !offer.file.is_guest && is_frame(&offer.ending));
+        let had_photo = self.tombstones.iter().any(|(path, file)| !file.is_guest && is_frame(path));
+        has_photo || (self.has_any_of_the_job() && !had_photo)
     }
 }
 
@@ -170,13 +176,13 @@ impl Job {
     }
 
     fn groups(&self) -> impl DoubleEndedIterator<Item = &(Path, Vec<Offer>)> {
-        self.sources.iter().filter(|source| source.has_the_job()).flat_map(|source| &source.groups)
+        self.sources.iter().filter(|source| source.has_any_of_the_job()).flat_map(|source| &source.groups)
     }
 
     /// The states that make an offer out of date, by id: later ones, and those that were culled.
     pub(super) fn rivals(&self) -> BTreeMap<u64, Vec<&FileItem>> {
         let mut rivals: BTreeMap<u64, Vec<&FileItem>> = BTreeMap::new();
-        for source in self.sources.iter().filter(|source| source.has_the_job()) {
+        for source in self.sources.iter().filter(|source| source.has_any_of_the_job()) {
             let mut live: BTreeMap<u64, Vec<&FileItem>> = BTreeMap::new();
             source.offers().for_each(|offer| live.entry(id(&offer.file)).or_default().push(&offer.file));
             // A folder that keeps an earlier state of a file, too, means to have it.
@@ -184,7 +190,8 @@ impl Job {
                 live.get(&id(file)).into_iter().flatten().all(|kept| kept == file || !includes(file, kept))
             };
             let offered = source.offers().filter(|offer| offer.is_wanted).map(|offer| &offer.file);
-            for file in offered.chain(source.tombstones.iter().map(|(_, file)| file)).filter(is_alone) {
+            let rejects = if source.has_the_job() { &source.tombstones[..] } else { &[] };
+            for file in offered.chain(rejects.iter().map(|(_, file)| file)).filter(is_alone) {
                 rivals.entry(id(file)).or_default().push(file);
             }
         }

@@ -12,7 +12,7 @@ use safelight_proto::journal::{FileItem, Item, Presence};
 pub use self::back::go_back;
 pub use self::follow::follow;
 pub use self::job::{Job, Offer, Source};
-pub use self::records::{accept, inherit, on_another_drive, revive, undo_damage};
+pub use self::records::{accept, forget_jobs_that_left, inherit, on_another_drive, revive, undo_damage};
 use crate::checkout::{Facts, Refusal, Wanted, Wish};
 use crate::disk::Found;
 use crate::exclude::BY_THE_OWNER;

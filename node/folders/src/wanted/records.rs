@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_core::files::split;
 use safelight_proto::journal::{FileItem, Item, Presence};
 
-use super::occupant;
+use super::{Source, occupant};
 use crate::disk::Found;
 use crate::lineage::{Author, id, includes};
 use crate::names::beside;
@@ -74,6 +74,17 @@ pub fn on_another_drive(scan: &Scan) -> Edits {
         edits.insert(path.clone(), Some(item));
     }
     edits
+}
+
+/// Drops the tombstones of the jobs that have left the folder altogether. A laptop that was cleared of a job has not rejected its
+/// photos, so they must come when it takes over the desk's folder.
+pub fn forget_jobs_that_left(tree: &Tree) -> Edits {
+    let mut by_shoot = BTreeMap::<_, Tree>::new();
+    for (key, file) in files(tree) {
+        by_shoot.entry(&file.shoot).or_default().insert(key.clone(), Item::File(file.clone()));
+    }
+    let left = by_shoot.into_values().filter(|job| !Source::of(job.clone()).has_the_job());
+    left.flat_map(Tree::into_keys).filter(|key| is_tombstone(key)).map(|key| (key, None)).collect()
 }
 
 type ById<'a> = BTreeMap<u64, Vec<(&'a Path, &'a FileItem)>>;

@@ -8,7 +8,7 @@ use safelight_folders::later_saves::{Past, Side, Sighting, differences, later_sa
 use safelight_folders::lineage::id;
 use safelight_folders::tree::{Edits, Path, Tree, apply, file_at, is_missing, missing, path_of};
 use safelight_folders::view::{confined, latest};
-use safelight_folders::wanted::inherit;
+use safelight_folders::wanted::{forget_jobs_that_left, inherit};
 use safelight_proto::id::HistoryId;
 use safelight_proto::journal::{FileItem, Item};
 use safelight_store::db::folders::FolderState;
@@ -28,8 +28,23 @@ impl Folder {
         let mut recorded = self.recorded(|_, _| true)?;
         let mut edits = self.later_saves_of(history, &theirs, &recorded)?;
         apply(&mut recorded, edits.clone());
+        if self.is_first_inheritance_from(history)? {
+            // Only for this comparison: the tombstones stay, so that `working restore --only` still finds those files.
+            let forgotten = forget_jobs_that_left(&recorded);
+            apply(&mut recorded, forgotten);
+        }
         edits.extend(inherit(&recorded, &theirs));
         self.change(&edits, change)
+    }
+
+    /// Whether `history` is of another studio, from which this folder has inherited nothing so far. Jobs that the owner removes
+    /// after that stay removed. Blocks.
+    fn is_first_inheritance_from(&self, history: HistoryId) -> Result<bool, Failure> {
+        let followed = self.state()?.follows.map(|(id, _)| HistoryId(id));
+        let both = self.store().histories(|one| one.id == history || Some(one.id) == followed, 0)?;
+        let studio_of = |id: HistoryId| both.iter().find(|one| one.id == id).map(|one| one.studio);
+        let studio = studio_of(history);
+        Ok(studio != Some(self.library.engine.me) && studio != followed.and_then(studio_of))
     }
 
     /// If this studio and the other have both protected the folder, as on a share, each gave the same files its own ids. Inheriting

@@ -4,11 +4,13 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use safelight_common::clutter::SET_ASIDE;
 use safelight_common::{Content, Reporter, wall_millis};
 use safelight_folders::disk::{Stat, Writer};
 use safelight_folders::tree::{ancestors, last_name, parent};
+use safelight_platform::device::keeps_change_times;
 use safelight_platform::fs::dir::{Dir, rename_new};
 use safelight_platform::fs::direct::read_through;
 use safelight_platform::fs::durable::sync_many;
@@ -27,6 +29,8 @@ use crate::sqlite;
 /// Files this small on average are read back by several threads, as each mostly waits. Large ones would make a hard disk seek.
 const SMALL_BYTES: u64 = 1 << 20;
 const READERS: usize = 8;
+/// More than the two seconds to which FAT rounds dates.
+const SET_ASIDE_SHIFT: Duration = Duration::from_secs(4);
 
 pub const CHANGED: &str = "it has changed since it was backed up";
 
@@ -136,6 +140,11 @@ impl<'a> FolderWriter<'a> {
     }
 }
 
+fn shift_date(path: &Path) -> io::Result<()> {
+    let open = file::open_to_change_metadata(path)?;
+    set_modified(&open, open.metadata()?.modified()? + SET_ASIDE_SHIFT)
+}
+
 impl Writer for FolderWriter<'_> {
     fn verify(&mut self, path: &[u8], file: &FileItem, seen: Stat) -> io::Result<()> {
         self.go_on()?;
@@ -165,8 +174,17 @@ impl Writer for FolderWriter<'_> {
             to.ancestors().skip(1).take_while(|above| above.starts_with(&self.drive.top)).map(Path::to_owned),
         );
         let mut endings = [""].into_iter().chain(logs.into_iter().map(|(ending, _)| ending));
-        endings
-            .try_for_each(|ending| rename_new(&sqlite::beside(&from, ending), &sqlite::beside(&to, ending)))
+        endings.try_for_each(|ending| {
+            rename_new(&sqlite::beside(&from, ending), &sqlite::beside(&to, ending))
+        })?;
+        // Its replacement may have the same length and date. Without a time of change, no scan would notice if it were moved back.
+        if !to.is_symlink()
+            && !keeps_change_times(&to).unwrap_or(false)
+            && let Err(error) = shift_date(&to)
+        {
+            tracing::warn!(%error, "the date of a file that was set aside was not changed");
+        }
+        Ok(())
     }
 
     fn remove_folder(&mut self, path: &[u8]) -> io::Result<()> {

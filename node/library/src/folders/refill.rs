@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
-use safelight_common::units::sample;
-use safelight_common::{Failure, Step, notice};
+use safelight_common::units::{quoted, sample};
+use safelight_common::{Failure, Reporter, Step, notice};
 use safelight_core::files::Rank;
 use safelight_folders::tree::{Path, Tree, is_missing, is_within, on_disk, package, parent, path_of};
 use safelight_folders::wanted::{accept, restore, revive, undo_damage};
@@ -193,6 +193,17 @@ pub async fn forget(folder: &Folder, accepts_damage: bool) -> Result<(), Failure
         })
         .await?;
     if accepts_damage { Alarm::end(&folder.library.engine, &folder.path).await } else { Ok(()) }
+}
+
+/// After an answer that did not cover damaged files, says how to accept those.
+pub fn tell_of_held_damage(folder: &Folder, reporter: &Reporter) {
+    if folder.holds_damage() {
+        reporter.notice(notice!(
+            "Some files in {} look damaged, and are still not backed up. If they open and you meant their changes: {}",
+            &folder.path,
+            Step::AcceptInFolder { path: quoted(&folder.path) }
+        ));
+    }
 }
 
 /// The recorded files of a folder.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use folder_simulations::disk::Stat;
-use folder_simulations::tree::{Path, Tree, apply, files, is_within, package};
+use folder_simulations::tree::{Path, Tree, apply, files, is_frame, is_within, package, path_of};
 use folder_simulations::view::as_it_lay;
 use folder_simulations::wanted::{Job, Source, accept, follow, go_back, restore, take_out};
 use safelight_proto::id::HistoryId;
@@ -274,9 +274,16 @@ impl Desk {
         if !is_asked || truth.is_empty() || files(&theirs).any(|(_, file)| file.doubt.is_some()) {
             return Ok(());
         }
+        let is_photo = |path: &Vec<u8>| is_frame(path_of(path));
+        let is_put_away = !truth.keys().any(is_photo) && files(&theirs).any(|(key, _)| is_photo(key));
         let mut laptop = Studio::new((false, false), world);
         let is_done = bring(&mut laptop, &Job::new(Tree::new(), vec![theirs], true), &Mishap::None, world)?;
-        compare(12, &truth, &laptop.drive.contents(), |_| is_done)
+        let mut fetched = laptop.drive.contents();
+        if is_put_away {
+            // Removing all photos of a job is no culling, so they come along with what was left behind.
+            fetched.retain(|path, _| truth.contains_key(path));
+        }
+        compare(12, &truth, &fetched, |_| is_done)
     }
 
     fn restore(&mut self, mishap: &Mishap, world: &mut World) -> Verdict<bool> {
