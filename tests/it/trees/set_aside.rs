@@ -1,5 +1,6 @@
 //! Files that a restore has set aside, and that the owner wants after all.
 
+use std::fs::{File, FileTimes};
 use std::time::{Duration, SystemTime};
 
 use super::Plugged;
@@ -17,7 +18,9 @@ fn an_edit_that_is_taken_back_on_exfat_is_backed_up() {
     let date = SystemTime::UNIX_EPOCH + Duration::from_secs(1_700_000_000);
     let save = |bytes: &[u8]| {
         write(&top, "Adams/1.CR3", bytes);
-        std::fs::File::open(&photo).and_then(|file| file.set_modified(date)).expect("dated");
+        // The FUSE driver ignores a request that sets only one of the times.
+        let times = FileTimes::new().set_modified(date).set_accessed(date);
+        File::open(&photo).and_then(|file| file.set_times(times)).expect("dated");
     };
     let mut bytes = noise(73, 1, 1_500_000);
     save(&bytes);
@@ -25,7 +28,7 @@ fn an_edit_that_is_taken_back_on_exfat_is_backed_up() {
     recorded(&cluster, &top);
     bytes[1_400_000] ^= 1;
     save(&bytes);
-    cluster.ask("studio", &words!["verify"]);
+    cluster.ask("studio", &words!["verify"]).exit(3);
     cluster.until("studio", "the change is held", |status| status["verdict"] == "at-risk");
     assert!(
         cluster.ask("studio", &words!["working", "forget", "--folder", top]).err.contains("watch accept")
