@@ -273,7 +273,7 @@ fn work_from_the_road_comes_home_after_the_laptop_was_cleared() {
 }
 
 #[test]
-fn a_job_that_was_cleared_from_the_laptop_comes_when_it_takes_over() {
+fn a_job_that_was_cleared_from_the_laptop_comes_with_its_edits_when_it_takes_over() {
     let (mut cluster, desk) = studio();
     write(&desk, "Smith/notes.txt", b"bring a ladder");
     let road = take_along(&mut cluster, &desk);
@@ -282,11 +282,27 @@ fn a_job_that_was_cleared_from_the_laptop_comes_when_it_takes_over() {
         cluster.until("laptop", "it asks", |status| warns(status, "missing"));
         cluster.ask("laptop", &words!["working", "forget"]).done();
     };
+    write(&road, "Smith/IMG_1.xmp", b"developed on the train");
+    write(&road, "Smith/Final/best.jpg", b"an export");
+    until_moment(&cluster, "studio", &road, &state(&road));
+    let files = tree(&road);
     clear();
     cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
-    assert_same(&tree(&desk), &road);
+    assert_same(&files, &road);
 
     clear();
     cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
     assert!(!road.join("Smith").exists(), "what she removes after the takeover stays removed");
+}
+
+#[test]
+fn a_job_that_was_freed_on_the_laptop_comes_with_the_desks_edits_when_it_takes_over() {
+    let (mut cluster, desk) = studio();
+    write(&desk, "Smith/notes.txt", b"bring a ladder");
+    let road = take_along(&mut cluster, &desk);
+    cluster.ask("laptop", &words!["working", "free", "Smith"]).done();
+    write(&desk, "Smith/IMG_1.xmp", b"developed at the desk");
+    until_known(&cluster, &desk, 11);
+    cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
+    assert_same(&tree(&desk), &road);
 }

@@ -4,7 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use safelight_common::clutter::SET_ASIDE;
+use safelight_common::notice::public;
 use safelight_common::progress::{Estimate, line};
+use safelight_common::units::sample;
 use safelight_common::{
     DEFAULT_TIMEOUT, Failure, Notice, RawPath, Report, Reporter, Step, notice, wall_millis,
 };
@@ -199,6 +202,17 @@ impl Job {
         folder.shared.catch_up().await;
         if let Ok(totals) = folder.with(count).await {
             app.library.watches.note_missing(folder.target(), totals.missing);
+        }
+        if let Some(set_aside) =
+            done.as_ref().ok().map(|done| &done.changes.set_aside).filter(|all| !all.is_empty())
+        {
+            app.recovery.lock().add_notice(notice!(
+                "These files in {} looked damaged, and were replaced from your backup: {}. Their former contents are in the hidden \
+                 folder {} there.",
+                &folder.path,
+                sample(set_aside),
+                public(&SET_ASIDE)
+            ));
         }
         done.map_or_else(
             |failure| Some(failure.message),

@@ -4,6 +4,7 @@ mod back;
 mod follow;
 mod job;
 mod records;
+mod takeover;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +13,8 @@ use safelight_proto::journal::{FileItem, Item, Presence};
 pub use self::back::go_back;
 pub use self::follow::follow;
 pub use self::job::{Job, Offer, Source};
-pub use self::records::{accept, forget_jobs_that_left, inherit, on_another_drive, revive, undo_damage};
+pub use self::records::{accept, inherit, on_another_drive, revive, undo_damage};
+pub use self::takeover::take_over;
 use crate::checkout::{Facts, Refusal, Wanted, Wish};
 use crate::disk::Found;
 use crate::exclude::BY_THE_OWNER;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_core::files::split;
 use safelight_proto::journal::{FileItem, Item, Presence};
 
-use super::{Source, occupant};
+use super::occupant;
 use crate::disk::Found;
 use crate::lineage::{Author, id, includes};
 use crate::names::beside;
@@ -76,17 +76,6 @@ pub fn on_another_drive(scan: &Scan) -> Edits {
     edits
 }
 
-/// Drops the tombstones of the jobs that have left the folder altogether. A laptop that was cleared of a job has not rejected its
-/// photos, so they must come when it takes over the desk's folder.
-pub fn forget_jobs_that_left(tree: &Tree) -> Edits {
-    let mut by_shoot = BTreeMap::<_, Tree>::new();
-    for (key, file) in files(tree) {
-        by_shoot.entry(&file.shoot).or_default().insert(key.clone(), Item::File(file.clone()));
-    }
-    let left = by_shoot.into_values().filter(|job| !Source::of(job.clone()).has_the_job());
-    left.flat_map(Tree::into_keys).filter(|key| is_tombstone(key)).map(|key| (key, None)).collect()
-}
-
 type ById<'a> = BTreeMap<u64, Vec<(&'a Path, &'a FileItem)>>;
 
 /// Adds what another tree of the same folder has, as missing: that of a lost computer, or a branch that this one did not know.
@@ -113,15 +102,13 @@ pub fn inherit(own: &Tree, theirs: &Tree) -> Edits {
         }
         let absent = if file.presence == Presence::There { missing(file, None) } else { file.clone() };
         let is_behind = |(path, mine): &&(&Path, &FileItem)| {
-            matches!(mine.presence, Presence::There | Presence::Missing)
-                && includes(file, mine)
-                && !edits.contains_key(*path)
+            mine.presence != Presence::Removed && includes(file, mine) && !edits.contains_key(*path)
         };
         let (to, record) = match (kin.iter().find(is_behind), here) {
             (Some((_, mine)), _) if mine.hash == file.hash => continue,
-            (Some((path, mine)), _) if mine.presence == Presence::Missing => (
+            (Some((path, mine)), _) if mine.presence != Presence::There => (
                 (*path).clone(),
-                FileItem { doubt: mine.doubt, other: mine.other.clone(), ..missing(file, None) },
+                FileItem { doubt: mine.doubt, other: mine.other.clone(), ..bare(file, mine.presence) },
             ),
             (Some((path, mine)), _) => ((*path).clone(), missing(file, Some(mine))),
             // Its package is not mixed with another state of it.

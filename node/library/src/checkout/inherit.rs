@@ -8,7 +8,7 @@ use safelight_folders::later_saves::{Past, Side, Sighting, differences, later_sa
 use safelight_folders::lineage::id;
 use safelight_folders::tree::{Edits, Path, Tree, apply, file_at, is_missing, missing, path_of};
 use safelight_folders::view::{confined, latest};
-use safelight_folders::wanted::{forget_jobs_that_left, inherit};
+use safelight_folders::wanted::{inherit, take_over};
 use safelight_proto::id::HistoryId;
 use safelight_proto::journal::{FileItem, Item};
 use safelight_store::db::folders::FolderState;
@@ -28,12 +28,8 @@ impl Folder {
         let mut recorded = self.recorded(|_, _| true)?;
         let mut edits = self.later_saves_of(history, &theirs, &recorded)?;
         apply(&mut recorded, edits.clone());
-        if self.is_first_inheritance_from(history)? {
-            // Only for this comparison: the tombstones stay, so that `working restore --only` still finds those files.
-            let forgotten = forget_jobs_that_left(&recorded);
-            apply(&mut recorded, forgotten);
-        }
-        edits.extend(inherit(&recorded, &theirs));
+        let merge = if self.is_first_inheritance_from(history)? { take_over } else { inherit };
+        edits.extend(merge(&recorded, &theirs));
         self.change(&edits, change)
     }
 
