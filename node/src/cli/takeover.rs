@@ -52,6 +52,9 @@ pub(super) fn page(document: &TakeoverDoc) -> String {
     match paths(&format!("Taken over from {studio}"), &document.taken)
         + &to_do("Not taken over", &document.to_do)
     {
+        nothing if nothing.is_empty() && document.working_folder.is_some() => {
+            format!("This computer replaces {studio}. To restore its folders: safelight takeover --yes\n")
+        }
         nothing if nothing.is_empty() => {
             format!("This computer replaces {studio}, which had nothing set up.\n")
         }

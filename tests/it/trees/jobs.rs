@@ -300,9 +300,13 @@ fn a_job_that_was_freed_on_the_laptop_comes_with_the_desks_edits_when_it_takes_o
     let (mut cluster, desk) = studio();
     write(&desk, "Smith/notes.txt", b"bring a ladder");
     let road = take_along(&mut cluster, &desk);
+    write(&road, "Smith/Final/best.jpg", b"an export");
+    until_known(&cluster, &desk, 11);
+    let mut files = tree(&road);
     cluster.ask("laptop", &words!["working", "free", "Smith"]).done();
     write(&desk, "Smith/IMG_1.xmp", b"developed at the desk");
-    until_known(&cluster, &desk, 11);
+    until_known(&cluster, &desk, 12);
     cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
-    assert_same(&tree(&desk), &road);
+    files.extend(tree(&desk));
+    assert_same(&files, &road);
 }

@@ -48,7 +48,14 @@ pub(super) async fn restore(
 ) -> Result<Refilled, Failure> {
     let manner = if request.dry_run { Manner::Preview } else { Manner::Asked };
     let restoring = request.run(folder, manner, Scope::AllMissing, reporter);
-    if request.dry_run || !request.only.is_empty() || !is_recovered(&app.engine.store) {
+    if request.dry_run || !request.only.is_empty() {
+        return restoring.await;
+    }
+    if !is_recovered(&app.engine.store) {
+        if !is_filling(app, &folder.path) {
+            // The problem that stopped a takeover's restore is out of date now.
+            app.recovery.lock().end(&folder.path, None);
+        }
         return restoring.await;
     }
     call_off(app, folder).await;

@@ -12,7 +12,7 @@ use crate::names::beside;
 use crate::scan::Scan;
 use crate::tree::{
     Edits, Path, Tree, ancestors, bare, file_at, files, is_frame, is_tombstone, looks_damaged, missing,
-    package, path_of, sound, tombstone,
+    on_disk, package, path_of, sound, tombstone,
 };
 use crate::view::new_work;
 
@@ -86,12 +86,26 @@ pub fn inherit(own: &Tree, theirs: &Tree) -> Edits {
         by_id.entry(id(file)).or_default().push((path, file));
     }
     let (mut edits, stems) = (Edits::new(), moved_stems(own, &by_id, theirs));
+    let rivals = rival_packages(own, &by_id, theirs);
     for (path, item) in theirs {
         let Some(file) = item.file().filter(|file| file.presence != Presence::Removed) else {
             let item = if item.file().is_some() { item.clone() } else { Item::Awaited(item.clone().into()) };
             edits.extend((!own.contains_key(path)).then(|| (path.clone(), Some(item))));
             continue;
         };
+        if package(path).is_some_and(|top| rivals.contains(top)) {
+            // All of it is awaited, also the files that both states share: the owner makes room by renaming hers.
+            let mine = file_at(own, path).and_then(on_disk).map(|mine| FileItem {
+                doubt: None,
+                other: None,
+                ..mine.clone()
+            });
+            edits.insert(
+                path.clone(),
+                Some(Item::File(FileItem { other: mine.map(Box::new), ..missing(file, None) })),
+            );
+            continue;
+        }
         let (stem, ending) = split(path);
         let path = &stems.get(stem).map_or(path.clone(), |here| [here, ending].concat());
         let (kin, here) =
@@ -138,6 +152,19 @@ pub fn inherit(own: &Tree, theirs: &Tree) -> Edits {
     }
     drop_hollow_folders(&mut edits, theirs);
     edits
+}
+
+/// The packages that both trees have at one path, in states of which neither descends from the other.
+fn rival_packages<'a>(own: &Tree, by_id: &ById<'_>, theirs: &'a Tree) -> BTreeSet<&'a [u8]> {
+    let is_rival = |(path, file): &(&Path, &FileItem)| {
+        let mut kin = by_id.get(&id(file)).into_iter().flatten();
+        let differs = |mine: &FileItem| {
+            mine.presence == Presence::There && mine.hash != file.hash && !includes(file, mine)
+        };
+        file_at(own, path).is_some_and(differs) && !kin.any(|(_, mine)| includes(mine, file))
+    };
+    let members = files(theirs).filter(|(key, _)| !is_tombstone(key) && package(key).is_some());
+    members.filter(is_rival).filter_map(|(path, _)| package(path)).collect()
 }
 
 /// Takes back the awaited folders whose files all lie under other paths here. An empty "Smith wedding" beside a full "Smith" would

@@ -5,9 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use safelight_core::files::Rank;
 use safelight_proto::journal::{FileItem, Item, Presence};
 
-use super::{Source, inherit};
+use super::inherit;
 use crate::lineage::{id, includes};
 use crate::names::beside;
 use crate::tree::{Edits, Path, Tree, apply, file_at, files, is_tombstone, missing, package, path_of};
@@ -16,12 +17,28 @@ use crate::tree::{Edits, Path, Tree, apply, file_at, files, is_tombstone, missin
 pub fn take_over(own: &Tree, theirs: &Tree) -> Edits {
     let kept = files(theirs).filter(|(_, file)| matches!(file.presence, Presence::There | Presence::Missing));
     let kept = BTreeSet::from_iter(kept.map(|(_, file)| id(file)));
-    let freed = files(own).filter(|(_, file)| file.presence == Presence::Freed && kept.contains(&id(file)));
-    let awaited =
-        |file: &FileItem| Some(Item::File(FileItem { presence: Presence::Missing, ..file.clone() }));
-    let mut edits = Edits::from_iter(freed.map(|(path, file)| (path.clone(), awaited(file))));
+    let culled =
+        BTreeSet::from_iter(files(theirs).filter(|(key, _)| is_tombstone(key)).map(|(_, file)| id(file)));
+    let mut edits = Edits::new();
+    let mut put_away = Tree::new();
+    for job in shared_jobs(own, &kept) {
+        let is_wanted = |file: &FileItem| kept.contains(&id(file)) || !culled.contains(&id(file));
+        for (path, file) in
+            files(&job).filter(|(_, file)| file.presence == Presence::Freed && is_wanted(file))
+        {
+            edits.insert(
+                path.clone(),
+                Some(Item::File(FileItem { presence: Presence::Missing, ..file.clone() })),
+            );
+        }
+        if has_left(&job, &kept) {
+            // A catalog that was left behind has dropped its old files itself.
+            let is_of_live_package =
+                |key: &[u8]| package(path_of(key)).is_some_and(|top| own.contains_key(top));
+            put_away.extend(job.into_iter().filter(|(key, _)| is_tombstone(key) && !is_of_live_package(key)));
+        }
+    }
 
-    let put_away = put_away(own, &kept);
     let mut tree = own.clone();
     tree.retain(|key, _| !put_away.contains_key(key));
     apply(&mut tree, edits.clone());
@@ -31,15 +48,20 @@ pub fn take_over(own: &Tree, theirs: &Tree) -> Edits {
     edits
 }
 
-/// The tombstones of the jobs that have left this folder, and of which the other has `kept` any file.
-fn put_away(own: &Tree, kept: &BTreeSet<u64>) -> Tree {
+/// The records of each job of which the other folder has `kept` any file.
+fn shared_jobs(own: &Tree, kept: &BTreeSet<u64>) -> Vec<Tree> {
     let mut by_shoot = BTreeMap::<_, Tree>::new();
     for (key, file) in files(own) {
         by_shoot.entry(&file.shoot).or_default().insert(key.clone(), Item::File(file.clone()));
     }
-    let shared = by_shoot.into_values().filter(|job| files(job).any(|(_, file)| kept.contains(&id(file))));
-    let left = shared.filter(|job| !Source::of(job.clone()).has_the_job());
-    left.flatten().filter(|(key, _)| is_tombstone(key)).collect()
+    by_shoot.into_values().filter(|job| files(job).any(|(_, file)| kept.contains(&id(file)))).collect()
+}
+
+/// Whether all originals that both folders had were removed here. Exports or a catalog may have stayed.
+fn has_left(job: &Tree, kept: &BTreeSet<u64>) -> bool {
+    let shared = files(job).filter(|(_, file)| !file.is_guest && kept.contains(&id(file)));
+    let most_original = shared.map(|(key, _)| (Rank::of(path_of(key)), is_tombstone(key))).min();
+    most_original.is_some_and(|(_, is_removed)| is_removed)
 }
 
 /// Awaits the saves and new files among the tombstones in `put_away` that the inherited `tree` lacks.
@@ -74,4 +96,53 @@ fn own_work(put_away: &Tree, tree: &Tree) -> Edits {
         edits.insert(path, Some(Item::File(FileItem { other: occupant, ..missing(file, None) })));
     }
     edits
+}
+
+#[cfg(test)]
+mod tests {
+    use safelight_proto::id::Hash;
+
+    use super::*;
+    use crate::lineage::Author;
+    use crate::tree::{is_missing, tombstone};
+
+    fn save(path: &str, content: u8, over: Option<&FileItem>) -> (Path, FileItem) {
+        let file = FileItem { hash: Hash([content; 32]), presence: Presence::There, ..FileItem::default() };
+        (path.into(), Author { run: content.into(), nonce: content.into() }.sign(path.as_bytes(), file, over))
+    }
+
+    fn tree(there: &[&(Path, FileItem)], removed: &[&(Path, FileItem)]) -> Tree {
+        let mut tree =
+            Tree::from_iter(there.iter().map(|(path, file)| (path.clone(), Item::File(file.clone()))));
+        apply(&mut tree, removed.iter().map(|(path, file)| tombstone(path, file)));
+        tree
+    }
+
+    fn awaited(own: &Tree, theirs: &Tree) -> Vec<String> {
+        let edits =
+            take_over(own, theirs).into_iter().filter(|(_, item)| item.as_ref().is_some_and(is_missing));
+        edits.map(|(path, _)| String::from_utf8(path).unwrap()).collect()
+    }
+
+    #[test]
+    fn culls_stay_but_originals_that_all_left_come_back() {
+        let [first, second, export] =
+            [save("1.CR3", 1, None), save("2.CR3", 2, None), save("web.jpg", 3, None)];
+        let theirs = tree(&[&first, &second, &export], &[]);
+        assert!(awaited(&tree(&[&first, &export], &[&second]), &theirs).is_empty());
+        assert_eq!(awaited(&tree(&[&export], &[&first, &second]), &theirs), ["1.CR3", "2.CR3"]);
+    }
+
+    #[test]
+    fn a_rival_catalog_is_awaited_with_all_its_files() {
+        let base = save("C.lrcat", 1, None);
+        let [shared, dropped] = [save("C.lrcat-data/1.sst", 2, None), save("C.lrcat-data/2.sst", 3, None)];
+        let own = tree(&[&save("C.lrcat", 4, Some(&base.1)), &shared], &[&dropped]);
+        let rival = tree(&[&save("C.lrcat", 5, Some(&base.1)), &shared, &dropped], &[]);
+        assert_eq!(awaited(&own, &rival), ["C.lrcat", "C.lrcat-data/1.sst", "C.lrcat-data/2.sst"]);
+        assert!(
+            awaited(&own, &tree(&[&base, &shared, &dropped], &[])).is_empty(),
+            "an earlier state adds nothing"
+        );
+    }
 }
