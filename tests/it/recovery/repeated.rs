@@ -1,6 +1,8 @@
 //! Recoveries that are interrupted or repeated, and cards that are taken in again.
 
+use std::fs::File;
 use std::path::Path;
+use std::time::{Duration, UNIX_EPOCH};
 
 use super::{after_a_fire, confirm, recover_words, start_and_wait_until_safe, work_at_the_studio};
 use crate::lines::{set, until_all_safe};
@@ -17,7 +19,15 @@ fn until_back(files: &Tree, work: &Path) {
 
 #[test]
 fn the_plan_continues_after_a_kill_and_the_owners_work_stays() {
-    let (mut cluster, work, mut files) = after_a_fire(600_000);
+    let mut cluster = Cluster::three_sites();
+    // Repair downloads all jobs side by side. The oldest is restored last, and is too large to arrive along with the first.
+    let work = cluster.place("Photos");
+    one(&work, "Abbot/Z.CR3", 13, 12_000_000);
+    let oldest = File::open(work.join("Abbot/Z.CR3")).expect("written");
+    oldest.set_modified(UNIX_EPOCH + Duration::from_secs(1_000_000_000)).expect("dated");
+    let (_, mut files) = work_at_the_studio(&cluster, 200_000);
+    cluster.burn("studio");
+    fs::remove_dir_all(&work).expect("burnt");
     ["friend", "cloud"].into_iter().for_each(|vault| set(&cluster, vault, "limit.up", "100kB"));
     let job = cluster.begin("new", &recover_words(&cluster, "new", &["--yes"]));
     let restored = || files.keys().find(|path| work.join(path).exists()).cloned();
