@@ -87,7 +87,7 @@ pub fn with_wildcards(path: &[u8]) -> String {
     format!("/{}", escape(&String::from_utf8_lossy(path), r"\[]{}"))
 }
 
-/// What someone who does not know gitignore's syntax probably means by `typed`: these very names, at any depth.
+/// Builds a pattern that matches `typed` at any depth, with brackets taken literally. `None` if `typed` is empty.
 pub fn loosely(typed: &str) -> Option<String> {
     let names = typed.trim().trim_start_matches("./").replace('\\', "/");
     let escaped = escape(names.trim_start_matches('/'), "[]{}");

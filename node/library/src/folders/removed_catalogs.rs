@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use safelight_common::{Failure, Step};
+use safelight_folders::history::History;
 use safelight_folders::tree::{Path, files, is_tombstone, is_within, package, path_of};
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{Item, Presence};
@@ -17,7 +18,6 @@ use crate::checkout::origins::history_path;
 use crate::journal::lineage;
 use crate::listing::as_of::AsOf;
 use crate::moments;
-use safelight_folders::history::History;
 
 /// Restores the deleted catalogs at or below `paths`.
 pub async fn restore_removed_catalogs(checkout: &Checkout, paths: Vec<Path>) -> Result<Refilled, Failure> {
