@@ -207,12 +207,16 @@ impl Histories {
 
     pub fn tree(&self, history: HistoryId, moment: u64) -> Tree {
         let mut tree = Tree::new();
-        if let Some((history, changes)) = self.0.get(&history) {
-            for id in history.line(moment).ids {
-                crate::tree::apply(&mut tree, changes[&id].iter().cloned());
-            }
-        }
+        crate::tree::apply(&mut tree, self.moments(history, moment).flatten().cloned());
         tree
+    }
+
+    /// The changes of each moment on the line that ends at `moment`, the oldest first.
+    pub fn moments(&self, history: HistoryId, moment: u64) -> impl Iterator<Item = &[Change]> {
+        let known = self.0.get(&history).into_iter();
+        known.flat_map(move |(history, changes)| {
+            history.line(moment).ids.into_iter().map(|id| &changes[&id][..])
+        })
     }
 }
 

@@ -3,7 +3,8 @@
 //! ```text
 //!            ┌─▶ settling ─▶ snapshot ──────────────▶ changes ─▶ the recorded tree ─▶ history
 //! disk ─▶ scan                                           ▲
-//!            └─▶ wanted ───▶ checkout ─▶ execute ────────┘
+//!            └─▶ wanted ───▶ checkout ─▶ execute ────────┤
+//! another folder's history ─▶ merge ─────────────────────┘
 //! ```
 //!
 //! `node/docs/folders.md` has the laws.
@@ -14,6 +15,7 @@ pub mod exclude;
 pub mod history;
 pub mod later_saves;
 pub mod lineage;
+pub mod merge;
 pub mod names;
 pub mod scan;
 pub mod settling;

@@ -13,8 +13,8 @@ use safelight_proto::journal::{FileItem, Item, Presence};
 use crate::disk::{Disk, Found, Stat};
 use crate::exclude::{BY_THE_OWNER, Exclusions, HIDDEN};
 use crate::tree::{
-    Edits, Path, Tree, ancestors, file_at, files, has_ending, is_frame, is_tombstone, join, last_name,
-    on_disk, package,
+    Edits, Path, Tree, ancestors, file_at, files, has_ending, is_frame, is_leaving, is_tombstone, join,
+    last_name, on_disk, package,
 };
 
 /// Doubts about single saves add up for a day.
@@ -246,6 +246,7 @@ impl Part<'_> {
             count.files += 1;
             count.frames += usize::from(is_frame(path));
             is_open |= file.presence == Presence::Missing
+                || is_leaving(file)
                 || file.doubt.is_some_and(|doubt| doubt.since_ms.abs_diff(self.scope.now_ms) < DOUBT_MS);
         }
         let replaced = self.replaced_states();

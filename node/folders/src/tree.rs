@@ -3,12 +3,13 @@
 //! | a file that is | has in `other` |
 //! |---|---|
 //! | there | its last sound state, while it is in doubt |
+//! | *leaving*: there, but culled or moved in a merge | nothing |
 //! | missing or freed | the *occupant*: what lies at its path meanwhile |
 //! | removed | nothing. It is a *tombstone*, under a key that no path can have |
 
 use std::collections::BTreeMap;
 
-use safelight_core::files::Rank;
+use safelight_core::files::{Rank, split};
 use safelight_proto::journal::{Change, Doubt, FileItem, Item, Presence, Suspicion};
 use safelight_proto::limit::PATH_MAX;
 
@@ -74,11 +75,22 @@ pub fn bare(file: &FileItem, presence: Presence) -> FileItem {
     FileItem { presence, doubt: None, other: None, changed_ns: None, saved_in: 0, ..file.clone() }
 }
 
+/// Marks a file that a restore removes or replaces. No scan has made this doubt, so it has no time.
+const OUTDATED: Doubt = Doubt { kind: Suspicion::Older, since_ms: 0 };
+
+/// The record of a file that is there, and that the next restore removes.
+pub fn leaving(file: &FileItem) -> FileItem {
+    FileItem { doubt: Some(OUTDATED), other: None, ..file.clone() }
+}
+
+pub fn is_leaving(file: &FileItem) -> bool {
+    file.presence == Presence::There && file.doubt == Some(OUTDATED)
+}
+
 /// The record of a missing file. A restore replaces the `outdated` one at its path.
 pub fn missing(file: &FileItem, outdated: Option<&FileItem>) -> FileItem {
-    let doubt = Some(Doubt { kind: Suspicion::Older, since_ms: 0 });
-    let other =
-        outdated.map(|old| FileItem { doubt: old.doubt.or(doubt), other: None, ..old.clone() }.into());
+    let other = outdated
+        .map(|old| FileItem { doubt: old.doubt.or(Some(OUTDATED)), other: None, ..old.clone() }.into());
     FileItem { other, ..bare(file, Presence::Missing) }
 }
 
@@ -156,4 +168,9 @@ pub fn package(path: &[u8]) -> Option<&[u8]> {
             .any(|ending| has_ending(part, ending))
             .then_some(part)
     })
+}
+
+/// What the files that stay together have in common: the path of their package, or else their stem.
+pub fn group(path: &[u8]) -> &[u8] {
+    package(path).unwrap_or_else(|| split(path).0)
 }

@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use safelight_core::files::clutter::{INCOMING, SET_ASIDE};
 use safelight_proto::journal::{FileItem, Item, Presence};
 
+use crate::lineage::id;
 use crate::names::beside;
-use crate::tree::{Tree, bare, files, is_tombstone, on_disk, package, path_of, tombstone};
+use crate::tree::{Path, Tree, bare, files, is_leaving, is_tombstone, on_disk, package, path_of, tombstone};
 
 /// A tree from the journal, without the paths that no scan can have found: they would lead out of the folder, or into what
 /// Safelight keeps there. Files that an earlier version noted as removed become tombstones.
@@ -47,9 +48,11 @@ pub fn as_it_lay(mut tree: Tree) -> Tree {
 pub fn latest(mut tree: Tree) -> Tree {
     let occupied = files(&tree).filter(|(_, file)| new_work(file).is_some());
     let reworked: BTreeSet<_> = occupied.filter_map(|(path, _)| Some(package(path)?.to_vec())).collect();
+    let superseded = superseded(&tree);
     let mut displaced = Vec::new();
     tree.retain(|path, item| {
         match item {
+            _ if superseded.contains(path) => return false,
             Item::Awaited(inner) => *item = (**inner).clone(),
             Item::File(file) if matches!(file.presence, Presence::Missing | Presence::Freed) => {
                 let own = package(path).filter(|own| reworked.contains(*own));
@@ -74,6 +77,25 @@ pub fn latest(mut tree: Tree) -> Tree {
         tree.insert(beside(&path, |path| is_free(&tree, path)), Item::File(file));
     }
     tree
+}
+
+/// The leaving files whose new paths, or whose packages' new states, are awaited. Any other counts for as long as it is there.
+fn superseded(tree: &Tree) -> BTreeSet<Path> {
+    let leaving = Vec::from_iter(files(tree).filter(|(_, file)| is_leaving(file)));
+    if leaving.is_empty() {
+        return BTreeSet::new();
+    }
+    let awaited = files(tree).filter(|(_, file)| file.presence == Presence::Missing);
+    let ids = BTreeSet::from_iter(awaited.clone().map(|(_, file)| id(file)));
+    let packages = BTreeSet::from_iter(awaited.filter_map(|(path, _)| package(path)));
+    let has_successor = |path: &Path, file| {
+        ids.contains(&id(file)) || package(path).is_some_and(|own| packages.contains(own))
+    };
+    leaving
+        .into_iter()
+        .filter(|(path, file)| has_successor(path, file))
+        .map(|(path, _)| path.clone())
+        .collect()
 }
 
 /// The occupant of the path of a missing or freed file, unless it is a damaged or outdated state of that.

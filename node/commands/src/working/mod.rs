@@ -4,7 +4,7 @@ pub mod all_back;
 mod free;
 pub(crate) mod resume;
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use safelight_common::units::counted;
 use safelight_common::{Failure, Notice, Outcome, Reporter, Step, notice};
 use safelight_core::files::is_litter;
 
-use safelight_folders::tree::{files, has_vanished_here, is_missing, is_within, package};
+use safelight_folders::tree::{files, has_vanished_here, is_leaving, is_missing, is_within, package};
 use safelight_library::checkout::account::{CopiedDoc, text};
 
 use safelight_library::checkout::folder::Folder;
@@ -25,6 +25,7 @@ use safelight_library::folders::back::{ChangesDoc, Chosen, Refilled, go_back};
 use safelight_library::folders::free::FreedDoc;
 use safelight_library::folders::refill::{Totals, ask_for, count, forget, refill, tell_of_held_damage};
 use safelight_library::folders::removed_catalogs::restore_removed_catalogs;
+use safelight_library::folders::sorting::await_sorting;
 use safelight_library::folders::succession::{fill_from_former, tell_of_other_studios};
 use safelight_library::folders::twins::await_later_saves;
 use safelight_library::layout::Members;
@@ -235,6 +236,7 @@ impl WorkingStep {
 enum Scope {
     AllMissing,
     /// Not those that have vanished from this computer's folder: the owner may have removed many at once during the recovery.
+    /// Nor those at whose paths a suspect photo lies.
     NeverHere,
 }
 
@@ -302,18 +304,22 @@ impl WorkingRestore {
         if !self.dry_run {
             await_later_saves(folder, reporter).await?;
         }
-        let with_freed = !paths.is_empty();
+        let has_paths = !paths.is_empty();
         let asked = paths.clone();
         if !self.dry_run && !folder.with(move |folder| ask_for(folder, &asked)).await? {
             return Err(Failure::usage("the folder has had nothing at such a path").next(Step::History));
         }
         let mut refilled = restore_removed_catalogs(&checkout, paths).await?;
+        // Only the owner can say that a photo which has changed in place is damaged, and is to be replaced.
+        let suspects = if scope == Scope::NeverHere { folder.suspects() } else { BTreeSet::new() };
         let files = refill(
             &checkout,
             Arc::new(move |path, item| {
                 is_meant(path)
                     && (scope == Scope::AllMissing || !has_vanished_here(item))
-                    && (with_freed || item.file().is_none_or(|file| file.presence != Presence::Freed))
+                    && !suspects.contains(path)
+                    // Who names a path wants its files there: freed ones come, and leaving ones stay.
+                    && item.file().is_none_or(|file| if has_paths { !is_leaving(file) } else { file.presence != Presence::Freed })
             }),
             &first,
         );
@@ -334,7 +340,7 @@ async fn begin_refill(
     Ok(checkout)
 }
 
-/// First the missing and freed files, to their paths; then what other folders and the shoot have besides.
+/// First the missing and freed files, and the renames and culls of other folders; then what other folders and the shoot have besides.
 async fn restore_shoot(folder: &Folder, text: &str, reporter: &Reporter) -> Result<Refilled, Failure> {
     let engine = &folder.library.engine;
     let shoot = guess_shoot(&list_shoots(engine).await?, text)?;
@@ -344,6 +350,11 @@ async fn restore_shoot(folder: &Folder, text: &str, reporter: &Reporter) -> Resu
         Ok(checkout) => checkout,
         Err(failed) => return Ok(*failed),
     };
+    safelight_library::journal::read_new(engine).await?;
+    // The merge compares the two histories, so this folder's has to be up to date.
+    moments::written(&folder.library).await;
+    let job = members.clone();
+    folder.with(move |folder| await_sorting(folder, &job)).await?;
     let chosen: Chosen = Arc::new(move |_, item| {
         item.file().is_some_and(|file| {
             members.has(file) || (file.presence == Presence::Missing && members.is_named_by(file))
@@ -351,7 +362,6 @@ async fn restore_shoot(folder: &Folder, text: &str, reporter: &Reporter) -> Resu
     });
     let mut done = refill(&checkout, Arc::clone(&chosen), &[]).await?;
     if done.copied.iter().all(|copy| copy.problem.is_none()) {
-        safelight_library::journal::read_new(engine).await?;
         let rest = checkout.bring(&title(&shoot), Part::All, Rules::of(&engine.store, None)).await;
         done.copied.extend(Some(rest).filter(|rest| *rest != CopiedDoc::default() || done.copied.is_empty()));
     }

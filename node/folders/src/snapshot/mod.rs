@@ -4,6 +4,7 @@
 
 mod damage;
 mod moves;
+mod ready;
 
 use std::collections::BTreeSet;
 
@@ -11,7 +12,7 @@ use safelight_proto::id::Hash;
 use safelight_proto::journal::{Doubt, FileItem, Item, Presence, Suspicion};
 
 pub use self::damage::rotten;
-use self::damage::{Damage, counts, find_rot, has_rotted, has_shrunk};
+use self::damage::{Damage, counts, find_rot, has_shrunk};
 use self::moves::Moves;
 use crate::disk::Found;
 use crate::lineage::Author;
@@ -19,8 +20,10 @@ use crate::names::beside;
 use crate::scan::Scan;
 use crate::settling::{Reading, Settling};
 use crate::tree::{
-    Edits, Path, bare, files, is_frame, is_suspected, last_name, missing, on_disk, package, sound, tombstone,
+    Edits, Path, bare, files, group, is_frame, is_leaving, is_suspected, last_name, missing, on_disk,
+    package, sound, tombstone,
 };
+use crate::view::new_work;
 
 /// So many files that go at once may be a mishap rather than culling: half of a folder's, within these bounds.
 const FEW_GONE: usize = 5;
@@ -61,12 +64,17 @@ pub fn snapshot(scan: &Scan, settling: &Settling, cx: &Context<'_>) -> Snapshot 
     let damage = Damage::find(scan, settling, &moves, cx);
     let is_churn =
         |path: &[u8]| package(path).is_some_and(|own| scan.found.contains_key(own)) && !is_frame(path);
-    let gone = scan.gone().filter(|(path, _)| {
-        !moves.left.contains(&path[..]) && !moves.unsure.contains(&path[..]) && !is_churn(path)
+    let gone = scan.gone().filter(|(path, file)| {
+        !is_leaving(file)
+            && !moves.left.contains(&path[..])
+            && !moves.unsure.contains(&path[..])
+            && !is_churn(path)
     });
     let many_went = !cx.is_trusted && gone.count() >= (cx.files / 2).clamp(FEW_GONE, MANY_GONE);
     let is_asking = many_went || files(&scan.recorded).any(|(_, file)| is_open_question(file));
-    let mut next = Next { scan, settling, cx, moves, damage, many_went, result: Snapshot::default() };
+    let reworked = reworked_packages(scan, settling, &damage);
+    let mut next =
+        Next { scan, settling, cx, moves, damage, many_went, reworked, result: Snapshot::default() };
     next.result.held.extend(rot.keys().map(|path| path.to_vec()));
     let ready = next.ready();
     next.keep_sound_states();
@@ -87,6 +95,7 @@ pub fn snapshot(scan: &Scan, settling: &Settling, cx: &Context<'_>) -> Snapshot 
             None => next.depart(path, is_asking && !is_churn(path)),
         }
     }
+    next.keep_files_in_use(&ready);
     let mut result = Snapshot { done: ready.into_iter().map(<[u8]>::to_vec).collect(), ..next.result };
     result.edits.retain(|path, item| scan.recorded.get(path) != item.as_ref());
     if !result.edits.is_empty() {
@@ -101,6 +110,20 @@ fn is_open_question(file: &FileItem) -> bool {
     file.presence == Presence::Missing && (file.changed_ns.is_some() || file.doubt.is_some())
 }
 
+/// The missing packages at whose paths another state lies. The files that both states have are no part of a restore.
+fn reworked_packages<'a>(scan: &'a Scan, settling: &Settling, damage: &Damage<'_>) -> BTreeSet<&'a [u8]> {
+    let awaited = files(&scan.recorded)
+        .filter(|(path, file)| file.presence == Presence::Missing && package(path).is_some());
+    let has_other_work = |(path, file): &(&Path, &FileItem)| {
+        let is_new = |now: &Reading| {
+            [Some(*file), on_disk(file)].iter().flatten().all(|known| known.hash != now.file.hash)
+        };
+        new_work(file).is_some()
+            || (settling.reading(path).is_some_and(is_new) && !damage.doubted.contains_key(&path[..]))
+    };
+    awaited.filter(has_other_work).filter_map(|(path, _)| package(path)).collect()
+}
+
 /// The next tree in the making.
 struct Next<'a> {
     scan: &'a Scan,
@@ -109,106 +132,11 @@ struct Next<'a> {
     moves: Moves<'a>,
     damage: Damage<'a>,
     many_went: bool,
+    reworked: BTreeSet<&'a [u8]>,
     result: Snapshot,
 }
 
 impl<'a> Next<'a> {
-    /// The changed paths that can be recorded now. Notes the files that have to be stored or held.
-    fn ready(&mut self) -> BTreeSet<&'a [u8]> {
-        let (scan, mut ready) = (self.scan, BTreeSet::new());
-        for path in &scan.changed {
-            let is_ready = match self.settling.reading(path) {
-                _ if self.moves.unsure.contains(&path[..]) => false,
-                Some(now) => self.is_kept(path, now),
-                None => {
-                    scan.stat(path).is_none()
-                        && self.settling.0.get(path).is_some_and(|pending| pending.is_settled)
-                }
-            };
-            ready.extend(is_ready.then_some(&path[..]));
-        }
-        let unreadable = scan
-            .found
-            .iter()
-            .filter(|(_, found)| matches!(found, Found::Unreadable(_)))
-            .map(|(path, _)| path);
-        let troubled: Vec<&Path> = unreadable.chain(scan.closed.keys()).collect();
-        // A package changes as one, and a file leaves its old path only as it gets the new one.
-        loop {
-            let waiting = scan.changed.iter().filter(|path| !ready.contains(&path[..]));
-            let packages: BTreeSet<_> =
-                waiting.chain(troubled.iter().copied()).filter_map(|path| package(path)).collect();
-            let before = ready.len();
-            ready.retain(|path| package(path).is_none_or(|own| !packages.contains(own)));
-            for (new, (old, _)) in &self.moves.from {
-                if !ready.contains(new) || package(old).is_some_and(|own| packages.contains(own)) {
-                    ready.remove(old);
-                    ready.remove(new);
-                }
-            }
-            if ready.len() == before {
-                return ready;
-            }
-        }
-    }
-
-    /// Whether the library has the content of a file that was read.
-    fn is_kept(&mut self, path: &Path, now: &Reading) -> bool {
-        let mishap = self.damage.doubted.get(&path[..]).filter(|kind| self.damage.is_mishap(**kind));
-        if mishap == Some(&Suspicion::Damaged)
-            || self.result.held.contains(path)
-            || self.scan.record(path).is_some_and(|file| has_rotted(path, file, &now.file))
-        {
-            self.result.held.insert(path.clone());
-            return false;
-        }
-        if now.is_blank && !self.cx.is_trusted && !self.moves.from.contains_key(&path[..]) {
-            match self
-                .scan
-                .record(path)
-                .filter(|file| file.presence != Presence::Freed && !self.moves.left.contains(&path[..]))
-            {
-                // Its content is recorded already: from a card, or because the owner accepted it.
-                Some(file)
-                    if file.hash == now.file.hash
-                        || on_disk(file).is_some_and(|file| file.hash == now.file.hash) => {}
-                Some(_) => {
-                    self.result.held.insert(path.clone());
-                    return false;
-                }
-                // An empty photo has nothing to store, but must not keep the rest of a package waiting.
-                None if now.file.bytes == 0 && package(path).is_none() => return false,
-                None => {}
-            }
-        }
-        // One damaged file is stored and many are not, so it waits until those that changed with it are read.
-        if self.damage.doubted.get(&path[..]) == Some(&Suspicion::Damaged) && self.settling.has_company(path)
-        {
-            return false;
-        }
-        let resumed = self.resumed(path, now);
-        let record = resumed
-            .as_ref()
-            .or(self.scan.record(path))
-            .filter(|file| file.presence != Presence::There || !self.moves.left.contains(&path[..]));
-        let before = self
-            .moves
-            .from
-            .get(&path[..])
-            .map(|(_, file)| *file)
-            .or(record.and_then(on_disk).filter(|_| !self.moves.left.contains(&path[..])));
-        // An old copy at the path of a missing file must not become the latest version in its shoot.
-        let is_old_copy = now.is_known
-            && (mishap.is_some() || record.is_some_and(|file| file.presence == Presence::Missing));
-        let is_same = before.is_some_and(|file| file.hash == now.file.hash)
-            || (now.is_known && record.is_some_and(|file| file.hash == now.file.hash));
-        let is_kept = now.is_stored || ((is_same || is_old_copy) && !self.cx.lost.contains(&now.file.hash));
-        if !is_kept {
-            self.result.to_store.push((path.clone(), before.map(|file| file.hash)));
-        }
-        is_kept
-    }
-
     /// The record from before a save that paused while its file was blank, if the save has now ended well.
     fn resumed(&self, path: &[u8], now: &Reading) -> Option<FileItem> {
         let has_ended_well = self.settling.0.get(path)?.was_blank
@@ -273,6 +201,22 @@ impl<'a> Next<'a> {
         self.set(&beside(path, is_free), Some(file));
     }
 
+    /// A leaving photo or package stays after all, once the owner has saved a part of it.
+    fn keep_files_in_use(&mut self, ready: &BTreeSet<&[u8]>) {
+        let is_saved = |path: &&&[u8]| {
+            let before = self.scan.record(path).and_then(on_disk).map(|file| file.hash);
+            self.settling.reading(path).is_some_and(|now| Some(now.file.hash) != before)
+        };
+        let in_use = BTreeSet::from_iter(ready.iter().filter(is_saved).map(|path| group(path)));
+        let marked = files(&self.scan.recorded)
+            .filter(|(path, file)| is_leaving(file) && in_use.contains(group(path)));
+        for (path, _) in marked {
+            if let Some(file) = self.record(path).filter(is_leaving) {
+                self.set(path, Some(FileItem { doubt: None, ..file }));
+            }
+        }
+    }
+
     /// Takes what lay at `path` out of the tree. A missing or freed file keeps the path.
     fn vacate(&mut self, path: &[u8]) {
         let absent = self.record(path).filter(|file| file.presence != Presence::There);
@@ -292,8 +236,11 @@ impl<'a> Next<'a> {
         if let Some(overwritten) = here.filter(|_| moved.is_some()) {
             self.result.edits.extend([tombstone(path, sound(overwritten))]);
         }
-        let is_back =
-            |file: &&FileItem| file.hash == now.file.hash && here.is_none_or(|here| here.hash != file.hash);
+        let is_back = |file: &&FileItem| {
+            file.hash == now.file.hash
+                && here.is_none_or(|here| here.hash != file.hash)
+                && !(file.presence == Presence::Missing && self.reworked.contains(group(path)))
+        };
         if let Some(back) = record.as_ref().map(sound).filter(is_back) {
             return self.set(path, Some(seen_again(bare(back, Presence::There))));
         }
@@ -319,6 +266,7 @@ impl<'a> Next<'a> {
                 FileItem { other: Some(FileItem { other: None, doubt, ..file }.into()), ..absent }
             }
             _ if is_mishap => FileItem { doubt: file.doubt, ..missing(sound(&file), Some(&file)) },
+            _ if is_leaving(&file) && moved.is_none() => file,
             _ => FileItem { doubt: file.doubt.filter(|_| file.other.is_some()), ..file },
         };
         self.set(path, Some(next));
@@ -360,6 +308,7 @@ impl<'a> Next<'a> {
             let doubt = self.doubt(Suspicion::Damaged, Some(gone)).filter(|_| is_victim);
             match record.presence {
                 _ if is_left_out => {}
+                _ if is_leaving(gone) => self.result.edits.extend([tombstone(path, gone)]),
                 Presence::There if is_asking || is_victim => {
                     let changed_ns = (!is_victim).then(|| gone.changed_ns.unwrap_or(0));
                     self.set(path, Some(FileItem { doubt, changed_ns, ..missing(sound(gone), None) }))

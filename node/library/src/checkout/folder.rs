@@ -172,6 +172,11 @@ impl Folder {
         !self.shared.held.lock().is_empty()
     }
 
+    /// The paths of those files. Never blocks.
+    pub fn suspects(&self) -> BTreeSet<Vec<u8>> {
+        self.shared.held.lock().clone()
+    }
+
     /// Changes tree and state, durably. A moment follows.
     pub fn change(&self, edits: &Edits, change: impl Fn(&mut FolderState)) -> Result<(), Failure> {
         self.store().change_folder(self.id, edits, change)?;

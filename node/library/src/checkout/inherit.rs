@@ -1,4 +1,4 @@
-//! Adds the files of another history to a folder's records, as missing, so that a restore brings them.
+//! Merges another history into a folder's records, so that a restore brings its files, renames and culls.
 
 use std::collections::BTreeMap;
 
@@ -6,15 +6,16 @@ use safelight_common::Failure;
 use safelight_folders::history::History;
 use safelight_folders::later_saves::{Past, Side, Sighting, differences, later_saves};
 use safelight_folders::lineage::id;
+use safelight_folders::merge::{self, contents_to_trace, inherit, take_over};
 use safelight_folders::tree::{Edits, Path, Tree, apply, file_at, is_missing, missing, path_of};
 use safelight_folders::view::{confined, latest};
-use safelight_folders::wanted::{inherit, take_over};
 use safelight_proto::id::HistoryId;
 use safelight_proto::journal::{FileItem, Item};
 use safelight_store::db::folders::FolderState;
 use safelight_store::db::jobs::Keys;
 
 use super::folder::Folder;
+use super::timelines::Timelines;
 
 impl Folder {
     /// Inherits a moment of another branch or computer. Blocks.
@@ -29,7 +30,11 @@ impl Folder {
         let mut edits = self.later_saves_of(history, &theirs, &recorded)?;
         apply(&mut recorded, edits.clone());
         let merge = if self.is_first_inheritance_from(history)? { take_over } else { inherit };
-        edits.extend(merge(&recorded, &theirs));
+        let timelines = Timelines::read(self, &contents_to_trace(&recorded, &theirs))?;
+        edits.extend(merge(
+            merge::Side { tree: &recorded, timeline: &timelines.own()? },
+            merge::Side { tree: &theirs, timeline: &timelines.of(history, moment) },
+        ));
         self.change(&edits, change)
     }
 

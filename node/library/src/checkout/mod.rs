@@ -15,6 +15,7 @@ pub mod job;
 pub mod origins;
 pub(crate) mod place;
 pub mod staging;
+pub(crate) mod timelines;
 pub mod writer;
 
 use std::collections::HashMap;

@@ -15,6 +15,7 @@ pub mod namesakes;
 pub mod other_jobs;
 pub mod refill;
 pub mod removed_catalogs;
+pub mod sorting;
 pub mod succession;
 pub mod twins;
 

@@ -7,13 +7,16 @@ use std::sync::atomic::Ordering;
 use safelight_common::units::{quoted, sample};
 use safelight_common::{Failure, Reporter, Step, notice};
 use safelight_core::files::Rank;
-use safelight_folders::tree::{Path, Tree, is_missing, is_within, on_disk, package, parent, path_of};
+use safelight_folders::tree::{
+    Path, Tree, is_leaving, is_missing, is_within, on_disk, package, parent, path_of,
+};
 use safelight_folders::wanted::{accept, restore, revive, undo_damage};
 use safelight_proto::id::HistoryId;
 use safelight_proto::journal::{Item, Presence, Suspicion};
 
 use super::alarm::Alarm;
 use super::back::{Chosen, Refilled};
+use super::sorting::{Sorted, tell_of_rival_catalogs};
 use crate::checkout::account::{CopiedDoc, tell_of_damaged, text};
 use crate::checkout::folder::{Folder, author};
 use crate::checkout::origins::{former_working, inherited_damage};
@@ -30,16 +33,22 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
     let held = folder.shared.held.lock().clone();
     let noise = Vec::from_iter(held.iter().filter(|path| chosen(path, &Item::LeftOut)).cloned());
     let absent = folder
-        .with(move |folder| folder.recorded(|path, item| is_absent(item) && chosen(path, item)))
+        .with(move |folder| {
+            folder.recorded(|path, item| {
+                (is_absent(item) || item.file().is_some_and(is_leaving)) && chosen(path, item)
+            })
+        })
         .await?;
     if let Some(alarm) = Alarm::of(folder.store(), &folder.path) {
         tell_of_alarm(checkout, alarm.last_good).await?;
     }
     if !absent.is_empty() {
         tell_of_damaged(&absent, &folder.with(inherited).await?, &checkout.reporter);
+        tell_of_rival_catalogs(&absent, checkout);
     }
     let turns = turns(&absent, noise, first);
     let mut refilled = Refilled::default();
+    let mut sorted = Sorted::default();
     for paths in turns.into_values().take_while(|_| !checkout.reporter.is_cancelled()) {
         let (within, held) = (paths.iter().map(|path| parent(path).to_vec()).collect(), &held & &paths);
         match checkout
@@ -51,12 +60,18 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
             )
             .await
         {
-            Ok(done) => refilled.add(checkout, done).await,
+            Ok(done) => {
+                sorted.add(&done);
+                refilled.add(checkout, done).await;
+            }
             Err(failure) => refilled.copied.push(CopiedDoc::failed(failure)),
         }
     }
-    if checkout.manner != Manner::Preview && folder.with(count).await?.missing == 0 {
-        Alarm::end(&folder.library.engine, &folder.path).await?;
+    if checkout.manner != Manner::Preview {
+        sorted.tell(checkout);
+        if folder.with(count).await?.missing == 0 {
+            Alarm::end(&folder.library.engine, &folder.path).await?;
+        }
     }
     let is_old_copy = |item: &Item| {
         item.file()

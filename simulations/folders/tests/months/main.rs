@@ -3,6 +3,7 @@
 //! `SAFELIGHT_MONTHS=0..100000 cargo test --release -p folder-simulations` plays more of them.
 
 mod drive;
+mod merges;
 mod play;
 mod story;
 mod studio;
@@ -10,8 +11,9 @@ mod writer;
 
 use folder_simulations::planted::{BUGS, awake};
 
+use crate::merges::play_trip;
 use crate::play::play;
-use crate::story::{Story, draw};
+use crate::story::{Story, draw, draw_trip};
 
 const MONTHS: u64 = 1000;
 
@@ -42,12 +44,32 @@ fn shrink(mut story: Story, number: u8) -> Story {
     }
 }
 
-#[test]
-fn every_month_keeps_the_laws() {
+fn seeds() -> std::ops::Range<u64> {
     let seeds = std::env::var("SAFELIGHT_MONTHS").unwrap_or(format!("0..{MONTHS}"));
     let (first, end) = seeds.split_once("..").expect("a range of seeds");
-    let seeds = first.parse::<u64>().expect("a seed")..end.parse().expect("a seed");
-    let failures = seeds.filter_map(|seed| {
+    first.parse().expect("a seed")..end.parse().expect("a seed")
+}
+
+#[test]
+fn every_trip_comes_home_as_it_was_sorted() {
+    let failures = seeds().filter_map(|seed| {
+        let mut trip = draw_trip(seed);
+        play_trip(&trip).err()?;
+        for at in (0..trip.changes.len()).rev() {
+            let change = trip.changes.remove(at);
+            if play_trip(&trip).is_ok() {
+                trip.changes.insert(at, change);
+            }
+        }
+        Some(format!("seed {seed}: {:?}\n  {trip:?}", play_trip(&trip)))
+    });
+    let failures: Vec<String> = failures.take(12).collect();
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn every_month_keeps_the_laws() {
+    let failures = seeds().filter_map(|seed| {
         let story = shrink(draw(seed), play(&draw(seed)).err()?.0);
         Some(format!("seed {seed}: {:?}\n  {story:?}", play(&story)))
     });
@@ -57,7 +79,7 @@ fn every_month_keeps_the_laws() {
 
 #[test]
 fn a_planted_bug_breaks_each_law_and_its_story_shrinks() {
-    assert_eq!(BUGS.len(), 12);
+    assert_eq!(BUGS.len(), 13);
     for (at, bug) in BUGS.iter().enumerate() {
         let number = at as u8 + 1;
         let found = awake(Some(at), || {

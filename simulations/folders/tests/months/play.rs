@@ -3,20 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use folder_simulations::disk::Stat;
+use folder_simulations::merge::inherit;
 use folder_simulations::tree::{Path, Tree, apply, files, is_frame, is_within, package, path_of};
 use folder_simulations::view::as_it_lay;
-use folder_simulations::wanted::{Job, Source, accept, follow, go_back, restore, take_out};
+use folder_simulations::wanted::{Job, Source, accept, follow, go_back, take_out};
 use safelight_proto::id::HistoryId;
 use safelight_proto::journal::{FileItem, Item, Presence};
 
 use crate::drive::{Content, Drive, LOCK, Node, content_of, item_of, new_file};
+use crate::merges::{sort, take_over_from};
 use crate::story::{Act, Change, Mishap, Story};
-use crate::studio::{Studio, World, contents, restorable};
+use crate::studio::{ROUNDS, Studio, World, contents, restorable};
 use crate::{Verdict, law};
 
 const RESTLESS: &str = "render.mov";
-/// A change is seen in one round and recorded in the next. One that waits for another takes more.
-const ROUNDS: usize = 4;
 
 /// All that has to come back of a folder.
 type Copy = BTreeMap<Path, Node>;
@@ -79,11 +79,11 @@ pub fn play(story: &Story) -> Verdict {
         moments: Vec::new(),
     });
     for (at, act) in &story.acts {
-        let other = desks[1 - at].studio.home.history.id;
-        desks[*at].act(act, other, &mut world)?;
+        let [desk, other] = desks.get_disjoint_mut([*at, 1 - at]).expect("two desks");
+        desk.act(act, &other.studio, &mut world)?;
     }
     for desk in &mut desks {
-        desk.act(&Act::Fire, desk.studio.home.history.id, &mut world)?;
+        desk.fire(&mut world)?;
         for (history, time_ms, truth) in &desk.moments {
             compare(
                 5,
@@ -102,7 +102,7 @@ fn tree_at(world: &World, id: HistoryId, time_ms: u64) -> Tree {
 }
 
 impl Desk {
-    fn act(&mut self, act: &Act, other: HistoryId, world: &mut World) -> Verdict {
+    fn act(&mut self, act: &Act, other: &Studio, world: &mut World) -> Verdict {
         let studio = &mut self.studio;
         match act {
             Act::Change(change) => _ = studio.drive.change(change, &mut world.truth),
@@ -110,13 +110,21 @@ impl Desk {
             Act::Rest(is_busy) => self.rest(*is_busy, world)?,
             Act::Card(mishap) => self.card(mishap, world)?,
             Act::Fetch(is_asked, mishap) => {
-                self.fetch(tree_at(world, other, u64::MAX), *is_asked, mishap, world)?
+                if *is_asked {
+                    studio.merge_with(other.home.history.id, other.home.head, sort, world);
+                    studio.restore(mishap, world)?;
+                }
+                self.fetch(tree_at(world, other.home.history.id, u64::MAX), *is_asked, mishap, world)?
+            }
+            Act::TakeOver(mishap) => {
+                take_over_from(studio, other, world)?;
+                studio.restore(mishap, world)?;
             }
             Act::Free(folder, mishap) => {
                 let chosen = |path: &[u8], _: &Item| is_within(path, folder.as_bytes());
                 studio.check_out(|scan, _| take_out(scan, &chosen), true, mishap, world)?;
             }
-            Act::Restore(mishap) => _ = self.restore(mishap, world)?,
+            Act::Restore(mishap) => _ = studio.restore(mishap, world)?,
             Act::GoBack(moment, folder, mishap) => self.go_back(*moment, folder.as_bytes(), mishap, world)?,
             Act::Accept => {
                 let edits = accept(&studio.home.tree);
@@ -229,7 +237,7 @@ impl Desk {
         law(7, latest.get(&path) == Some(&good) && self.studio.held.contains(&path), || {
             "rot was taken for an edit".into()
         })?;
-        self.restore(&Mishap::None, world)?;
+        self.studio.restore(&Mishap::None, world)?;
         law(11, self.studio.drive.contents().get(&path) == Some(&good), || "rot was not mended".into())
     }
 
@@ -286,23 +294,6 @@ impl Desk {
         compare(12, &truth, &fetched, |_| is_done)
     }
 
-    fn restore(&mut self, mishap: &Mishap, world: &mut World) -> Verdict<bool> {
-        let (held, rules) = (self.studio.held.clone(), self.studio.rules());
-        let absent = contents(&self.studio.home.tree, &[Presence::Missing, Presence::Freed]);
-        let is_open = self.studio.drive.closed.is_empty();
-        let is_done = self.studio.check_out(
-            |scan, facts| restore(scan, &|_, _| true, &held, rules, facts),
-            true,
-            mishap,
-            world,
-        )?;
-        let there = BTreeSet::from_iter(self.studio.drive.contents().into_values());
-        law(11, !(is_done && is_open) || absent.values().all(|content| there.contains(content)), || {
-            "not all came back".into()
-        })
-        .map(|()| is_done)
-    }
-
     fn go_back(&mut self, moment: usize, folder: &[u8], mishap: &Mishap, world: &mut World) -> Verdict {
         let Some((history, time_ms, truth)) = self.moments.get(moment % self.moments.len().max(1)) else {
             return Ok(());
@@ -335,9 +326,9 @@ impl Desk {
         let Drive { folds, is_coarse, .. } = self.studio.drive;
         let old = std::mem::replace(&mut self.studio, Studio::new((folds, is_coarse), world));
         self.image = None;
-        self.studio.inherit(tree_at(world, old.home.history.id, u64::MAX));
+        self.studio.merge_with(old.home.history.id, u64::MAX, inherit, world);
         self.studio.drive.held.clone_from(&old.drive.held);
-        self.restore(&Mishap::None, world)?;
+        self.studio.restore(&Mishap::None, world)?;
         let there = BTreeSet::from_iter(self.studio.drive.contents().into_values());
         good.iter().try_for_each(|(path, content)| {
             law(1, there.contains(content), || format!("{} did not come back", path.escape_ascii()))

@@ -3,6 +3,7 @@
 pub const FOLDERS: [&str; 5] = ["Smith", "Smith/Web", "smith", "Jones", "Jones/a.jpg"];
 const NAMES: [&str; 8] = ["a.nef", "a.xmp", "a.jpg", "A.jpg", "b.nef", "b.xmp", "c.tif", "notes.txt"];
 const ACTS: usize = 60;
+const TRIP_CHANGES: usize = 12;
 
 /// What a person does in a folder. A number picks one of the files that lie there.
 #[derive(Debug, Clone)]
@@ -43,6 +44,8 @@ pub enum Act {
     Card(Mishap),
     /// The job as the other studio has it; asked for or not.
     Fetch(bool, Mishap),
+    /// Merges all that the other studio has.
+    TakeOver(Mishap),
     Free(&'static str, Mishap),
     Restore(Mishap),
     /// To one of the moments, all or one folder.
@@ -76,16 +79,38 @@ pub struct Story {
 }
 
 pub fn draw(seed: u64) -> Story {
-    let mut dice = Dice(blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof());
+    let mut dice = Dice::new(seed);
     Story {
         drives: [(); 2].map(|()| (dice.one_in(2), dice.one_in(3))),
         acts: (0..ACTS).map(|_| (dice.one_in(3).into(), dice.act())).collect(),
     }
 }
 
+/// What she does to a job that she has taken along.
+#[derive(Debug, Clone)]
+pub struct Trip {
+    pub changes: Vec<Change>,
+    pub is_takeover: bool,
+    /// Of the restore at home.
+    pub mishap: Mishap,
+}
+
+pub fn draw_trip(seed: u64) -> Trip {
+    let mut dice = Dice::new(seed);
+    Trip {
+        changes: (0..1 + dice.below(TRIP_CHANGES)).map(|_| dice.change()).collect(),
+        is_takeover: dice.one_in(2),
+        mishap: if dice.one_in(3) { Mishap::Crash(dice.below(12)) } else { Mishap::None },
+    }
+}
+
 struct Dice(blake3::OutputReader);
 
 impl Dice {
+    fn new(seed: u64) -> Self {
+        Self(blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof())
+    }
+
     fn below(&mut self, bound: usize) -> usize {
         let mut bytes = [0; 2];
         self.0.fill(&mut bytes);
@@ -132,7 +157,8 @@ impl Dice {
             38..54 => Act::Round(mishap),
             54..62 => Act::Rest(self.one_in(3)),
             62..66 => Act::Card(mishap),
-            66..74 => Act::Fetch(self.one_in(2), mishap),
+            66..72 => Act::Fetch(self.one_in(2), mishap),
+            72..74 => Act::TakeOver(mishap),
             74..76 => Act::Free(self.folder(), mishap),
             76..80 => Act::Restore(mishap),
             80..84 => Act::GoBack(number, if self.one_in(3) { self.folder() } else { "" }, mishap),

@@ -8,22 +8,26 @@ use folder_simulations::disk::Stat;
 use folder_simulations::exclude::Exclusions;
 use folder_simulations::history::{Histories, History, changes};
 use folder_simulations::lineage::Author;
+use folder_simulations::merge::inherit;
 use folder_simulations::names::NameRules;
 use folder_simulations::scan::{Scan, Scope, scan};
 use folder_simulations::settling::{Reading, Settling};
 use folder_simulations::snapshot::{Context, snapshot};
 use folder_simulations::tree::{Path, Tree, ancestors, apply, files, is_within, package, parent, published};
 use folder_simulations::view::latest;
-use folder_simulations::wanted::{inherit, on_another_drive};
+use folder_simulations::wanted::{on_another_drive, restore};
 use folder_simulations::whereabouts::{Identity, Sameness, Sighting};
 use safelight_proto::id::NodeId;
 use safelight_proto::journal::{FileItem, Item, Presence, Subject};
 
 use crate::drive::{Content, Drive, Truth, content_of};
+use crate::merges::packages;
 use crate::story::Mishap;
 use crate::writer::Hands;
 use crate::{Verdict, law};
 
+/// A change is seen in one round and recorded in the next. One that waits for another takes more.
+pub const ROUNDS: usize = 4;
 const YEAR_MS: i64 = 365 * 86_400_000;
 /// Small, so that moments come in parts.
 const PAGE_BYTES: usize = 1000;
@@ -35,6 +39,8 @@ pub struct World {
     pub stored: BTreeSet<Content>,
     pub unreadable: BTreeSet<Content>,
     pub journal: Histories,
+    /// Every state that a package has had in a moment.
+    pub package_states: BTreeSet<BTreeMap<Path, Content>>,
 }
 
 /// The data folder.
@@ -263,7 +269,7 @@ impl Studio {
             return;
         };
         for tip in history.tips_beside(&[&self.home.merged[..], &[self.home.head]].concat()) {
-            self.inherit(world.journal.tree(history.id, tip));
+            self.merge_with(history.id, tip, inherit, world);
             self.home.merged.push(tip);
         }
         self.home.history.moments.clone_from(&history.moments);
@@ -285,9 +291,21 @@ impl Studio {
         Some((path, good))
     }
 
-    pub fn inherit(&mut self, theirs: Tree) {
-        let edits = inherit(&self.home.tree, &latest(theirs));
-        apply(&mut self.home.tree, edits);
+    pub fn restore(&mut self, mishap: &Mishap, world: &mut World) -> Verdict<bool> {
+        let (held, rules) = (self.held.clone(), self.rules());
+        let absent = contents(&self.home.tree, &[Presence::Missing, Presence::Freed]);
+        let is_open = self.drive.closed.is_empty();
+        let is_done = self.check_out(
+            |scan, facts| restore(scan, &|_, _| true, &held, rules, facts),
+            true,
+            mishap,
+            world,
+        )?;
+        let there = BTreeSet::from_iter(self.drive.contents().into_values());
+        law(11, !(is_done && is_open) || absent.values().all(|content| there.contains(content)), || {
+            "not all came back".into()
+        })
+        .map(|()| is_done)
     }
 
     pub fn publish(&mut self, world: &mut World) {
@@ -295,6 +313,7 @@ impl Studio {
         if home.tree == home.written && home.history.moments.last().is_none_or(|last| last.id == home.head) {
             return;
         }
+        world.package_states.extend(packages(&restorable(&home.tree)));
         let changes = changes(std::mem::replace(&mut home.written, home.tree.clone()), home.tree.clone());
         let changes = changes.into_iter().map(|(key, item)| (key, item.map(published))).collect();
         for moment in home.history.next(home.head, changes, now_ms, 0, PAGE_BYTES) {

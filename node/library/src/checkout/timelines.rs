@@ -1,0 +1,72 @@
+//! Reads from the journal where the files of a folder have been, for a merge.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use safelight_common::Failure;
+use safelight_folders::history::History;
+use safelight_folders::merge::Timeline;
+use safelight_proto::id::{Hash, HistoryId};
+use safelight_store::db::jobs::Keys;
+
+use super::folder::Folder;
+use super::origins::own_history;
+
+/// What all folders have recorded of some contents.
+pub struct Timelines<'a> {
+    folder: &'a Folder,
+    keys: Keys,
+    histories: Vec<History>,
+}
+
+impl<'a> Timelines<'a> {
+    /// For a merge into `folder`. Blocks.
+    pub fn read(folder: &'a Folder, contents: &BTreeSet<Hash>) -> Result<Self, Failure> {
+        let keys = if contents.is_empty() { Keys::new() } else { folder.store().keys_with(contents)? };
+        let histories = folder.store().histories(|history| keys.contains_key(&history.id), usize::MAX)?;
+        Ok(Self { folder, keys, histories })
+    }
+
+    /// That of the folder which is merged into. What it has inherited from other studios did not happen in it. Blocks.
+    pub fn own(&self) -> Result<Timeline, Failure> {
+        let me = self.folder.library.engine.me;
+        let head = match self.folder.state()?.head {
+            Some((history, moment)) => Some((HistoryId(history), moment)),
+            None => own_history(self.folder.store(), me, &self.folder.path)?.map(|last| (last.id, u64::MAX)),
+        };
+        Ok(self.up_to(head, |history| history.studio == me))
+    }
+
+    pub fn of(&self, history: HistoryId, moment: u64) -> Timeline {
+        self.up_to(Some((history, moment)), |_| true)
+    }
+
+    /// The timeline that ends at a moment, through the histories that its own goes on from, as long as they `count`.
+    fn up_to(&self, mut end: Option<(HistoryId, u64)>, counts: impl Fn(&History) -> bool) -> Timeline {
+        let mut unvisited = Vec::from_iter(self.histories.iter().filter(|history| counts(history)));
+        let mut chain = Vec::new();
+        while let Some((id, moment)) = end {
+            let Some(history) = unvisited.extract_if(.., |history| history.id == id).next() else { break };
+            chain.push((history, history.line(moment).ids));
+            end = history.follows;
+        }
+        let moments = chain.iter().rev().flat_map(|(history, line)| {
+            history.moments.iter().filter(|mark| line.contains(&mark.id)).map(|mark| (history.id, mark))
+        });
+        let mut steps = BTreeMap::new();
+        let mut step = 0;
+        for (history, mark) in moments {
+            steps.insert((history, mark.id), step);
+            // The parts of a large moment are one step.
+            step += usize::from(!mark.continued);
+        }
+        let mut changes = Vec::new();
+        for (history, _) in &chain {
+            for (key, past) in &self.keys[&history.id] {
+                let on_line =
+                    past.iter().filter_map(|(moment, item)| Some((steps.get(&(history.id, *moment))?, item)));
+                changes.extend(on_line.map(|(step, item)| (*step, key, item.as_ref())));
+            }
+        }
+        Timeline::new(changes)
+    }
+}

@@ -1,0 +1,123 @@
+//! Brings the renames and culls of a job's other folders into this one, and tells the owner what that moved and removed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use safelight_common::notice::public;
+use safelight_common::units::{counted, quoted, sample};
+use safelight_common::{Failure, Step, notice};
+use safelight_folders::checkout::Wish;
+use safelight_folders::lineage::id;
+use safelight_folders::merge::{Side, sort_like};
+use safelight_folders::tree::{Tree, files, is_frame, is_leaving, is_tombstone, package, parent};
+use safelight_folders::view::latest;
+use safelight_proto::id::{Hash, NodeId};
+use safelight_proto::journal::Item;
+
+use crate::checkout::Checkout;
+use crate::checkout::account::{Done, renamings, text};
+use crate::checkout::folder::Folder;
+use crate::checkout::origins::history_path;
+use crate::checkout::timelines::Timelines;
+use crate::layout::{Layout, Members};
+
+/// Records the job's files as missing at their new paths, and as leaving at the old ones. A restore then moves them. Blocks.
+pub fn await_sorting(folder: &Folder, members: &Members) -> Result<(), Failure> {
+    let _alone = folder.lock();
+    let mut own = folder.recorded(|_, item| members.has_item(item))?;
+    if own.is_empty() {
+        return Ok(());
+    }
+    let this_folder = (folder.library.engine.me, &history_path(&folder.path));
+    let mut trees = Layout::read(folder.store(), members)?.trees;
+    let mut kept = BTreeMap::<NodeId, BTreeSet<Hash>>::new();
+    for (history, tree) in &trees {
+        let photos = files(tree).filter(|(key, _)| !is_tombstone(key) && is_frame(key));
+        let is_other = (history.studio, &history.folder) != this_folder;
+        kept.entry(history.studio)
+            .or_default()
+            .extend(photos.filter(|_| is_other).map(|(_, file)| file.hash));
+    }
+    trees.retain(|(history, _)| (history.studio, &history.folder) != this_folder);
+
+    let timelines = Timelines::read(folder, &members.contents.keys().copied().collect())?;
+    let others = Vec::from_iter(trees.into_iter().map(|(history, mut tree)| {
+        // A photo that is in another folder of that studio was moved there.
+        let has_moved =
+            |item: &Item| item.file().is_some_and(|file| kept[&history.studio].contains(&file.hash));
+        tree.retain(|key, item| !(is_tombstone(key) && has_moved(item)));
+        (latest(tree), timelines.of(history.id, u64::MAX))
+    }));
+    let others = Vec::from_iter(others.iter().map(|(tree, timeline)| Side { tree, timeline }));
+    let timeline = &timelines.own()?;
+    // Files of other jobs may be in the way, so the merge is repeated until it has seen every folder that it changes.
+    let mut seen = BTreeSet::new();
+    loop {
+        let edits = sort_like(Side { tree: &own, timeline }, &others);
+        let unseen = Vec::from_iter(
+            edits.keys().map(|key| parent(key).to_vec()).filter(|within| seen.insert(within.clone())),
+        );
+        if unseen.is_empty() {
+            return folder.record(&edits);
+        }
+        for within in unseen {
+            own.extend(folder.store().recorded_in(folder.id, &within)?.0);
+        }
+    }
+}
+
+/// The files that restores have moved or removed because of a merge.
+#[derive(Default)]
+pub(super) struct Sorted {
+    /// Old and new paths.
+    moved: Vec<(Vec<u8>, Vec<u8>)>,
+    culled: Vec<String>,
+}
+
+impl Sorted {
+    pub(super) fn add(&mut self, done: &Done) {
+        let arrivals = BTreeMap::from_iter(done.wanted.wishes.iter().filter_map(|(path, wish)| match wish {
+            Wish::Put(Item::File(file)) => Some((id(file), path)),
+            _ => None,
+        }));
+        for (path, step) in done.steps() {
+            let Some(gone) = step.discarded().filter(|file| is_leaving(file)) else { continue };
+            match arrivals.get(&id(gone)) {
+                Some(to) if *to == path => {}
+                Some(to) => self.moved.push((path.clone(), (*to).clone())),
+                None if package(path).is_none() => self.culled.push(text(path)),
+                None => {}
+            }
+        }
+    }
+
+    pub(super) fn tell(&self, checkout: &Checkout) {
+        let files = |count: usize| counted(count as u64, "file", "files");
+        if !self.moved.is_empty() {
+            checkout.reporter.notice(notice!(
+                "Renamed or moved to match your other copy: {} ({}).",
+                public(&files(self.moved.len())),
+                sample(&renamings(&self.moved))
+            ));
+        }
+        if let Some(first) = self.culled.first() {
+            checkout.reporter.notice(notice!(
+                "Removed here because you deleted them from your other copy: {} ({}). Your backup still has them. To get one back: `{}`",
+                public(&files(self.culled.len())),
+                sample(&self.culled),
+                Step::RefillFile { path: quoted(&checkout.mounted.folder.path), file: safelight_core::shown::quoted(first) }
+            ));
+        }
+    }
+}
+
+/// Names the catalogs that a merge has put beside a different one. Their editor would go on opening that.
+pub(super) fn tell_of_rival_catalogs(coming: &Tree, checkout: &Checkout) {
+    let catalogs = BTreeSet::from_iter(files(coming).filter_map(|(path, _)| package(path)).map(text));
+    let rivals = Vec::from_iter(catalogs.into_iter().filter(|path| path.contains(" (other ")));
+    if !rivals.is_empty() {
+        checkout.reporter.notice(notice!(
+            "Two different catalogs have the same name, so one comes back as {}. Open both to see which has your latest work.",
+            sample(&rivals)
+        ));
+    }
+}
