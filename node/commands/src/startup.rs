@@ -92,6 +92,7 @@ impl RunningApp {
             tasks.start(takeover::returned::ReturnedFolders(Arc::clone(&app.library)));
             tasks.start(takeover::visiting::VisitingFolders::new(&app.library));
             tasks.start(takeover::bequests::LateMoments(Arc::clone(&app.library)));
+            tasks.start(crate::shoot::following::ShootsFollowFolders(Arc::clone(&app)));
             tasks.start(moving::Mover::new(&app));
             tasks.start(recovery_plan::worker::RecoveryWorker(Arc::clone(&app)));
             tasks.start(lockout::Withdrawals::new(&app));

@@ -52,6 +52,7 @@ steps! {
     Files => "files",
     FilesOfShoot => "files SHOOT",
     MergeShoots => "shoot merge SHOOT --into SHOOT",
+    SplitShoot => "shoot split SHOOT --into NAME --date DAY",
     Ingest => "ingest",
     IngestCard => "ingest CARD --shoot NAME",
     IngestFolder => "ingest FOLDER --shoot NAME",

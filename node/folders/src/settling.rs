@@ -3,9 +3,10 @@
 //! It goes by what was seen here: the clock of whoever writes to a share may be wrong.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{DefaultHasher, Hash as _, Hasher};
 
 use safelight_core::files::split;
+use safelight_proto::id::Hash;
 use safelight_proto::journal::FileItem;
 
 use crate::disk::{Found, Stat};
@@ -31,6 +32,23 @@ pub struct Reading {
     /// The library had this content before.
     pub is_known: bool,
     pub is_stored: bool,
+    pub likeness: Option<Likeness>,
+}
+
+/// A recorded photo, by its content, of which a new content is an edit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Likeness {
+    /// It is gone, and the new one has its camera, capture time and size.
+    Capture(Hash),
+    /// Their image data is the same, byte for byte.
+    Image(Hash),
+}
+
+impl Likeness {
+    pub fn content(self) -> Hash {
+        let (Self::Capture(content) | Self::Image(content)) = self;
+        content
+    }
 }
 
 #[derive(Debug, Clone)]

@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::camera_folders::may_be_card;
 use crate::camera_folders::{has_volume, of_cameras, of_cinema_cameras};
+use crate::ingest::card_jobs::{CardJob, new_jobs};
 use crate::ingest::listed::Listed;
 use crate::ingest::survey::{Found, sources};
 use crate::listing::date::clock;
@@ -45,6 +46,9 @@ pub struct CardDoc {
     pub cameras: BTreeSet<String>,
     /// A shoot that seems to have all its photos. Only the newest was read.
     pub looks_like: Option<String>,
+    /// Its new photos, where pauses of hours divide them into several jobs; else empty.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub jobs: Vec<CardJob>,
 }
 
 /// Lists the mounted cards, each with a mark that tells it from the next one there. Blocks.
@@ -75,7 +79,10 @@ pub async fn card_at(engine: &Arc<Engine>, folder: &Path, reporter: &Reporter) -
         if has_own_volume(&own, &folder) {
             return None;
         }
-        let (mut card, samples) = card(&folder, &reporter)?;
+        let mut photos = Vec::new();
+        let (mut card, samples) =
+            card(&folder, &reporter, |time_ms, path| photos.push((time_ms, path.to_owned())))?;
+        card.jobs = new_jobs(&own.store, photos);
         let mut examiner = examiner();
         for sample in &samples[samples.len().saturating_sub(MAX_SAMPLES)..] {
             examiner.begin(sample, Want::Facts);
@@ -108,8 +115,13 @@ async fn has_all_frames(engine: &Arc<Engine>, shoot: &str, card: PathBuf) -> boo
     blocking(move || sources(&[card]).all(is_listed)).await
 }
 
-/// A card by its listing, and the newest photo or film of each of its folders; the newest of all last.
-fn card(folder: &Path, reporter: &Reporter) -> Option<(CardDoc, Vec<PathBuf>)> {
+/// A card by its listing, and the newest photo or film of each of its folders; the newest of all last. `on_photo` gets each
+/// photo with its modification time in milliseconds.
+fn card(
+    folder: &Path,
+    reporter: &Reporter,
+    mut on_photo: impl FnMut(i64, &Path),
+) -> Option<(CardDoc, Vec<PathBuf>)> {
     let of_cameras = Some(recordings_on(folder)).filter(|made| !made.is_empty())?;
     reporter.progress(Progress { phase: format!("looking at {}", folder.display()), ..Progress::default() });
     let (mut files, mut bytes, mut newest) = (0, 0, BTreeMap::<_, Option<(SystemTime, PathBuf)>>::new());
@@ -122,6 +134,7 @@ fn card(folder: &Path, reporter: &Reporter) -> Option<(CardDoc, Vec<PathBuf>)> {
         if is_frame && of_cameras.iter().any(|made| entry.path.starts_with(made)) {
             let slot = newest.entry(entry.path.parent().map(Path::to_owned)).or_default();
             let time = entry.path.metadata().and_then(|meta| meta.modified());
+            time.iter().for_each(|time| on_photo(nanoseconds(*time).div_euclid(1_000_000), &entry.path));
             *slot = slot.take().max(time.ok().map(|time| (time, entry.path)));
         }
     }
@@ -129,7 +142,8 @@ fn card(folder: &Path, reporter: &Reporter) -> Option<(CardDoc, Vec<PathBuf>)> {
     let day =
         newest.last().map(|(time, _)| Local.timestamp_nanos(nanoseconds(*time)).date_naive().to_string());
     let path = folder.to_owned().into();
-    let card = CardDoc { path, files, bytes, day, cameras: BTreeSet::new(), looks_like: None };
+    let card =
+        CardDoc { path, files, bytes, day, cameras: BTreeSet::new(), looks_like: None, jobs: Vec::new() };
     Some((card, newest.into_iter().map(|(_, path)| path).collect()))
 }
 
@@ -155,11 +169,11 @@ mod tests {
         };
         let (reporter, _reports) = Reporter::new(Duration::from_secs(1));
         put("holiday/IMG_0001.JPG", 5);
-        assert_eq!(card(dir.path(), &reporter), None, "any folder of photos is no card");
+        assert_eq!(card(dir.path(), &reporter, |_, _| ()), None, "any folder of photos is no card");
         put("DCIM/101CANON/IMG_0002.CR3", 20_000);
         put("DCIM/100CANON/IMG_0001.CR3", 10_000);
         put(".Spotlight-V100/store.db", 21_000);
-        let (found, samples) = card(dir.path(), &reporter).expect("a card");
+        let (found, samples) = card(dir.path(), &reporter, |_, _| ()).expect("a card");
         assert_eq!((found.files, found.bytes), (3, 15));
         assert!(found.day.is_some_and(|day| day.starts_with("2024-10-0")));
         assert!(samples.len() == 2 && samples[1].ends_with("IMG_0002.CR3"));
@@ -188,7 +202,10 @@ mod tests {
             let path = drive.path().join(clip);
             fs::create_dir_all(path.parent().unwrap()).and_then(|()| fs::write(path, "film")).unwrap();
             let (reporter, _reports) = Reporter::new(Duration::from_secs(1));
-            assert!(card(drive.path(), &reporter).is_some_and(|(card, _)| card.day.is_some()), "{clip}");
+            assert!(
+                card(drive.path(), &reporter, |_, _| ()).is_some_and(|(card, _)| card.day.is_some()),
+                "{clip}"
+            );
             fs::create_dir(drive.path().join("Projects")).unwrap();
             assert!(!is_card(drive.path()), "{clip}");
         }
@@ -199,6 +216,9 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         fs::create_dir_all(dir.path().join("PRIVATE/M4ROOT/CLIP")).unwrap();
         let (reporter, _reports) = Reporter::new(Duration::from_secs(1));
-        assert_eq!(card(dir.path(), &reporter).map(|(card, _)| (card.files, card.day)), Some((0, None)));
+        assert_eq!(
+            card(dir.path(), &reporter, |_, _| ()).map(|(card, _)| (card.files, card.day)),
+            Some((0, None))
+        );
     }
 }

@@ -28,7 +28,7 @@ pub struct Members {
 }
 
 /// The name of a shoot, and those that it had.
-pub(crate) fn names(engine: &Engine, shoot: &ShootView) -> BTreeSet<String> {
+pub fn names(engine: &Engine, shoot: &ShootView) -> BTreeSet<String> {
     let former =
         shoot.ids.iter().filter_map(|id| engine.names.renamed(*id)).flat_map(|renamed| renamed.former);
     former.chain([title(shoot)]).collect()

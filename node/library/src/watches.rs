@@ -169,6 +169,8 @@ pub struct Watches {
     shared: Mutex<BTreeMap<FolderId, Arc<Shared>>>,
     /// Raised when the records of a folder have changed.
     pub(crate) recorded: Signal,
+    /// Raised when photos have moved from one folder to another within a folder of jobs.
+    pub regrouped: Signal,
     /// Why the journal does not take such changes.
     pub unwritten: Mutex<Option<Notice>>,
     /// Where the folders that other studios protect were last found on this computer's drives and shares.

@@ -9,7 +9,9 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
     use Step::*;
     Some(match step {
         Status => ("See the overview", "/"),
-        Shoots | Files | FilesOfShoot | MergeShoots | RestoreShoot => ("See your shoots", "/shoots"),
+        Shoots | Files | FilesOfShoot | MergeShoots | SplitShoot | RestoreShoot => {
+            ("See your shoots", "/shoots")
+        }
         Ingest | IngestCard | IngestFolder => ("Add photos", "/add"),
         Inbox | AcceptInbox | DecideInbox { .. } => ("Review the photos", "/add"),
         Nodes

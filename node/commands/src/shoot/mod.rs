@@ -4,6 +4,7 @@
 //! the old shoot. So every version of Safelight sees the move, and until then the files are in both.
 //! A rename mostly needs none of that: see `rename`.
 
+pub(crate) mod following;
 mod lists;
 mod rename;
 
@@ -16,6 +17,7 @@ use safelight_core::event::Event;
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
 use safelight_engine::rights::studio_only;
+use safelight_folders::tree::is_frame;
 use safelight_library::Library;
 use safelight_library::catalogs::{measure_deleted, wait_for_catalogs};
 use safelight_library::deletions::pending::{self, MoveError, PendingMove};
@@ -27,6 +29,7 @@ use safelight_library::restore::filter::Filter;
 use safelight_library::shoots::{ShootView, find_shoot, list_shoots, shoot_named, title};
 use safelight_library::spelling::contains_loosely;
 use safelight_library::watches::WatchSettings;
+use safelight_proto::id::Hash;
 use safelight_proto::record::{Body, RuleInfo};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -67,7 +70,7 @@ pub enum Move {
 }
 
 /// The photos that fit all that is given.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Part {
     /// Paths or globs as `files` lists them.
     #[serde(default)]
@@ -98,6 +101,18 @@ impl Action for ShootMove {
     type Document = ShootMoveDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ShootMoveDoc>, Failure> {
+        self.move_files(app, None, reporter).await
+    }
+}
+
+impl ShootMove {
+    /// A split takes only the photos with these `contents`, if they are given.
+    async fn move_files(
+        self,
+        app: &Arc<App>,
+        contents: Option<BTreeSet<Hash>>,
+        reporter: &Reporter,
+    ) -> Result<Outcome<ShootMoveDoc>, Failure> {
         studio_only(&app.engine, "move photos between shoots")?;
         app.engine.home.take_photos()?;
         let waiting = pending::finish(&app.engine).await?;
@@ -114,7 +129,9 @@ impl Action for ShootMove {
         let catalogs = wait_for_catalogs(&app.engine, &from.rolls, reporter).await?;
         let listing = Listing::of(&app.engine, &from, catalogs).await?;
         let (how, shown) = (self.how.clone(), shown(&from));
-        let chosen = blocking(move || how.choose(&listing.files(shown).collect::<Vec<_>>())).await?;
+        let chosen =
+            blocking(move || how.choose(&listing.files(shown).collect::<Vec<_>>(), contents.as_ref()))
+                .await?;
         let begun = begun_before(waiting, &chosen, known.as_ref())?;
         let mut into =
             find_or_name(&app.engine, &known.as_ref().map_or(self.into, title), &mut new_rng()?).await?;
@@ -225,8 +242,12 @@ impl ShootMove {
 }
 
 impl Move {
-    fn choose(&self, files: &[Listed<'_>]) -> Result<Chosen, MoveError> {
-        let paths = if let Self::Split(part) = self { Some(part.paths_among(files)?) } else { None };
+    fn choose(&self, files: &[Listed<'_>], contents: Option<&BTreeSet<Hash>>) -> Result<Chosen, MoveError> {
+        let paths = match (self, contents) {
+            (Self::Split(_), Some(contents)) => Some(paths_with(files, contents)),
+            (Self::Split(part), None) => Some(part.paths_among(files)?),
+            (Self::Rename | Self::Merge, _) => None,
+        };
         let mut chosen = Chosen::default();
         let is_meant =
             |file: &&Listed<'_>| paths.as_ref().is_none_or(|paths| paths.contains(&file.latest_path()));
@@ -235,6 +256,19 @@ impl Move {
         }
         if chosen.files == 0 { Err(MoveError::NothingFits { what: "that".into() }) } else { Ok(chosen) }
     }
+}
+
+/// The photos with these `contents`. Their sidecars go along, unless another photo of theirs stays, such as the RAW of a JPEG.
+fn paths_with(files: &[Listed<'_>], contents: &BTreeSet<Hash>) -> HashSet<Vec<u8>> {
+    let mut paths = HashSet::new();
+    for group in groups(files) {
+        let members = group.iter().map(|at| &files[*at]).filter(|file| file.version_of.is_none());
+        let (going, staying): (Vec<_>, Vec<_>) =
+            members.partition(|file| contents.contains(&file.entry().hash));
+        let takes_all = !going.is_empty() && staying.iter().all(|file| !is_frame(file.path));
+        paths.extend(going.iter().chain(staying.iter().filter(|_| takes_all)).map(|file| file.path.to_vec()));
+    }
+    paths
 }
 
 impl Part {

@@ -21,7 +21,7 @@ use safelight_library::checkout::job::Part;
 use safelight_library::checkout::origins::history_path;
 use safelight_library::checkout::{Checkout, Manner};
 use safelight_library::folders::FolderChoice;
-use safelight_library::folders::back::{ChangesDoc, Chosen, Refilled, go_back};
+use safelight_library::folders::back::{ChangesDoc, Chosen, Refilled, go_back, make_revived_latest};
 use safelight_library::folders::free::FreedDoc;
 use safelight_library::folders::refill::{Totals, ask_for, count, forget, refill, tell_of_held_damage};
 use safelight_library::folders::removed_catalogs::restore_removed_catalogs;
@@ -305,10 +305,10 @@ impl WorkingRestore {
             await_later_saves(folder, reporter).await?;
         }
         let has_paths = !paths.is_empty();
-        let asked = paths.clone();
-        if !self.dry_run && !folder.with(move |folder| ask_for(folder, &asked)).await? {
+        let asked = if self.dry_run { Vec::new() } else { paths.clone() };
+        let Some(revived) = folder.with(move |folder| ask_for(folder, &asked)).await? else {
             return Err(Failure::usage("the folder has had nothing at such a path").next(Step::History));
-        }
+        };
         let mut refilled = restore_removed_catalogs(&checkout, paths).await?;
         // Only the owner can say that a photo which has changed in place is damaged, and is to be replaced.
         let suspects = if scope == Scope::NeverHere { folder.suspects() } else { BTreeSet::new() };
@@ -324,6 +324,7 @@ impl WorkingRestore {
             &first,
         );
         refilled.append(files.await?);
+        refilled.copied.extend(make_revived_latest(&checkout, revived).await.err().map(CopiedDoc::failed));
         Ok(refilled)
     }
 }

@@ -356,7 +356,17 @@ fn counts_of(file: &File, arrival: &Arrival<'_>, deciding: &Deciding<'_>) -> Cou
         }
     }
     let parent = deciding.evidence.parent(arrival.path).and_then(|hash| file.version(&hash));
-    file.counts_after(parent, deciding.writer)
+    let mut counts = file.counts_after(parent, deciding.writer);
+    // On one drive each save is made over the one before, even if only another computer has seen that.
+    let is_earlier_there = |old: &Traits| {
+        deciding.evidence.is_one_drive()
+            && old.source == arrival.traits.source
+            && old.modified_ns < arrival.traits.modified_ns
+    };
+    for version in file.versions.iter().filter(|version| is_earlier_there(&version.traits)) {
+        counts.join(&version.counts);
+    }
+    counts
 }
 
 /// Whether other content under the name of `file` is a version of it. It `belongs` if it came with a photo of that set, or is a sidecar of one.
@@ -372,6 +382,7 @@ fn is_version(file: &File, arrival: &Arrival<'_>, belongs: bool, evidence: &dyn 
         || old.bytes < new.bytes && evidence.continues(new.source, arrival.path, (old.bytes, latest.hash));
     let completes = || is_same_path && ((old.taken.is_none() && new.taken.is_some()) || has_grown());
     match old.is_same_capture(new) {
+        _ if evidence.is_retagged(arrival.path) => true,
         Some(false) => false,
         _ if file.is_repaired_by(arrival) => true,
         _ if file.is_protected_from(arrival) => is_frame(&file.name) && !new.is_damaged && has_grown(),

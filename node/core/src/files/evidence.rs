@@ -19,6 +19,16 @@ pub trait Evidence {
         None
     }
 
+    /// Whether the file has the image data of the content that it was saved over.
+    fn is_retagged(&self, _path: &[u8]) -> bool {
+        false
+    }
+
+    /// Whether the source stands for one folder of one drive, whichever computer reads it.
+    fn is_one_drive(&self) -> bool {
+        false
+    }
+
     /// Whether the file's path was seen empty before it came.
     fn is_new(&self, _path: &[u8]) -> bool {
         false

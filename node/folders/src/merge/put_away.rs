@@ -39,7 +39,8 @@ pub fn bring_back(tree: &mut Tree, own: Side<'_>, theirs: &Tree) {
     let was_replaced = |path: &[u8], file: &FileItem| {
         let mut later = writes.get(group(path)).into_iter().flatten();
         present_packages.contains(group(path))
-            || later.any(|(rank, step)| *rank <= Rank::of(whole(path)) && *step >= own.timeline.left_at(file))
+            || later
+                .any(|(rank, step)| *rank <= Rank::of(whole(path)) && *step >= own.timeline.removed_at(file))
     };
     for (key, file) in removed(own.tree) {
         if !shoots.contains(&file.shoot) || culls.contains(key) || present.contains(&id(file)) {

@@ -28,6 +28,8 @@ struct Life {
     since: Option<Step>,
     /// Since when it has not been in the folder.
     absent_since: Option<Step>,
+    /// When it last became a tombstone.
+    removed_at: Option<Step>,
 }
 
 impl Timeline {
@@ -52,6 +54,7 @@ impl Timeline {
         life.absent_since = (!is_there).then(|| life.absent_since.unwrap_or(step));
         if file.presence == Presence::Removed {
             life.since = None;
+            life.removed_at = Some(step);
             return;
         }
         life.since.get_or_insert(step);
@@ -80,8 +83,14 @@ impl Timeline {
     }
 
     /// When a removed file left the folder. One whose removal is not in the history yet has left last.
-    pub(super) fn left_at(&self, file: &FileItem) -> Step {
+    fn left_at(&self, file: &FileItem) -> Step {
         self.lives.get(&id(file)).and_then(|life| life.absent_since).unwrap_or(Step::MAX)
+    }
+
+    /// When its removal was recorded. That is later than [`Self::left_at`] if it was missing first.
+    pub(super) fn removed_at(&self, file: &FileItem) -> Step {
+        let life = self.lives.get(&id(file)).filter(|life| life.since.is_none());
+        life.and_then(|life| life.removed_at).unwrap_or(Step::MAX)
     }
 
     pub(super) fn written(&self) -> impl Iterator<Item = (&Path, Step)> {

@@ -1,11 +1,11 @@
-//! Tells saves that may not be meant: cut short, zeroed, scrambled, or back at an older content.
+//! Collects the changes of a scan that may not be meant, and tells when they are so many that they are a mishap.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_core::files::{is_raw, split};
 use safelight_proto::journal::{Doubt, FileItem, Presence, Suspicion};
 
 use super::Context;
+use super::change::{Change, classify, has_same_length_and_date};
 use super::moves::Moves;
 use crate::scan::{DOUBT_MS, Scan};
 use crate::settling::{Reading, Settling};
@@ -104,11 +104,12 @@ impl<'a> Damage<'a> {
             if let Some(before) = before {
                 let is_new = before.hash != now.file.hash
                     && record.and_then(on_disk).is_none_or(|file| file.hash != now.file.hash);
-                damage.doubted.extend(
-                    judge(path, before, now, was_sound(before))
-                        .filter(|_| is_new)
-                        .map(|kind| (&path[..], kind)),
-                );
+                let doubt = match classify(path, before, now, was_sound(before)) {
+                    Change::Damaged | Change::Rot => Some(Suspicion::Damaged),
+                    Change::Older => Some(Suspicion::Older),
+                    Change::Edit | Change::Shrunk => None,
+                };
+                damage.doubted.extend(doubt.filter(|_| is_new).map(|kind| (&path[..], kind)));
             } else if now.is_flawed && !gone.is_empty() && package(path).is_none() {
                 let (folder, bytes) = (parent(path), now.file.bytes);
                 let begins = (1..path.len())
@@ -153,19 +154,16 @@ pub fn rotten(file: &FileItem, now_ms: u64) -> FileItem {
     FileItem { doubt: Some(Doubt { kind: Suspicion::Damaged, since_ms: now_ms }), ..missing(file, None) }
 }
 
-/// Whether `now` is the file that was found [`rotten`], or an awaited photo that differs only behind its head, as on a drive that
-/// comes from another computer.
-pub fn has_rotted(path: &[u8], record: &FileItem, now: &FileItem) -> bool {
+/// Whether `now` is the file that was found [`rotten`], or an awaited photo that has rotted, as on a drive from another computer.
+pub fn has_rotted(path: &[u8], record: &FileItem, now: &Reading) -> bool {
+    let is_known_rot = is_suspected(record, Suspicion::Damaged)
+        && has_same_length_and_date(record, &now.file)
+        && record.hash != now.file.hash;
     record.presence == Presence::Missing
-        && (is_suspected(record, Suspicion::Damaged) || is_frame(path) && record.head == now.head)
-        && (record.bytes, record.modified_ns) == (now.bytes, now.modified_ns)
-        && record.hash != now.hash
+        && (is_known_rot || classify(path, record, now, false) == Change::Rot)
 }
 
-/// The photos whose bytes have changed although their lengths and dates have not: old path and record, by the present path.
-///
-/// An edit that keeps both changes only metadata, which is in a photo's head. Damage in the head shows by the time of change, which
-/// stays when only the photo's folder is renamed.
+/// The photos that have rotted, wherever they lie now: old path and record, by the present path.
 pub fn find_rot<'a>(
     scan: &'a Scan,
     settling: &Settling,
@@ -179,23 +177,24 @@ pub fn find_rot<'a>(
     }
     let new = scan.changed.iter().filter(|path| !moves.from.contains_key(&path[..]));
     new.filter_map(|path| {
-        let now = &settling.reading(path).filter(|now| !now.is_known)?.file;
+        let now = settling.reading(path).filter(|now| !now.is_known)?;
+        let is_rot = |file: &FileItem| {
+            file.presence == Presence::There && classify(path, file, now, false) == Change::Rot
+        };
         if let Some(file) = scan.record(path) {
-            let is_in_place =
-                file.presence == Presence::There && file.other.is_none() && !moves.left.contains(&path[..]);
-            let has_same_head =
-                (file.bytes, file.modified_ns, file.head) == (now.bytes, now.modified_ns, now.head);
-            let is_rot = is_frame(path) && is_in_place && has_same_head && file.hash != now.hash;
-            return is_rot.then_some((&path[..], (&path[..], file)));
+            let is_in_place = file.other.is_none() && !moves.left.contains(&path[..]);
+            return (is_in_place && is_rot(file)).then_some((&path[..], (&path[..], file)));
         }
         let is_it = |(old, file): &mut (&[u8], &FileItem)| {
-            let has_name = last_name(old) == last_name(path);
-            let is_untouched = file.changed_ns.is_some() && file.changed_ns == now.changed_ns;
-            let is_known = has_rotted(old, file, now);
-            (is_known || file.presence == Presence::There && file.hash != now.hash)
-                && (file.head == now.head || has_name && (is_known || is_untouched))
+            let is_same_photo = file.head == now.file.head
+                || last_name(old) == last_name(path)
+                || now.likeness.is_some_and(|like| like.content() == file.hash);
+            is_same_photo && (is_rot(file) || has_rotted(old, file, now))
         };
-        Some((&path[..], gone.get_mut(&(now.bytes, now.modified_ns))?.extract_if(.., is_it).next()?))
+        Some((
+            &path[..],
+            gone.get_mut(&(now.file.bytes, now.file.modified_ns))?.extract_if(.., is_it).next()?,
+        ))
     })
     .collect()
 }
@@ -204,24 +203,4 @@ pub fn find_rot<'a>(
 pub fn counts(file: &FileItem, now_ms: u64) -> bool {
     file.doubt
         .is_some_and(|doubt| file.presence == Presence::Missing || doubt.since_ms.abs_diff(now_ms) < DOUBT_MS)
-}
-
-fn judge(path: &[u8], before: &FileItem, now: &Reading, was_sound: bool) -> Option<Suspicion> {
-    let is_stump = now.file.bytes == 0
-        || now.file.head == before.head
-        || (is_raw(split(path).1) && has_lost_a_quarter(before, &now.file));
-    if (was_sound && now.is_flawed) || (is_frame(path) && now.file.bytes < before.bytes && is_stump) {
-        Some(Suspicion::Damaged)
-    } else {
-        (now.is_known && now.file.modified_ns < before.modified_ns).then_some(Suspicion::Older)
-    }
-}
-
-/// Whether a picture may have been cut short, flattened or replaced by a smaller export. Then it takes the place of no other copy.
-pub fn has_shrunk(path: &[u8], before: &FileItem, now: &FileItem) -> bool {
-    is_frame(path) && (has_lost_a_quarter(before, now) || (is_raw(split(path).1) && now.bytes < before.bytes))
-}
-
-fn has_lost_a_quarter(before: &FileItem, now: &FileItem) -> bool {
-    now.bytes < before.bytes / 4 * 3
 }

@@ -2,6 +2,7 @@
 //!
 //! A file enters the tree only once it is stored. So a round takes a snapshot, stores what that lists, and takes another.
 
+mod change;
 mod damage;
 mod moves;
 mod ready;
@@ -11,8 +12,10 @@ use std::collections::BTreeSet;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{Doubt, FileItem, Item, Presence, Suspicion};
 
+pub use self::change::has_same_length_and_date;
+use self::change::{Change, classify};
 pub use self::damage::rotten;
-use self::damage::{Damage, counts, find_rot, has_shrunk};
+use self::damage::{Damage, counts, find_rot};
 use self::moves::Moves;
 use crate::disk::Found;
 use crate::lineage::Author;
@@ -292,7 +295,8 @@ impl<'a> Next<'a> {
         // A write that had only paused ends as an edit of the state before it.
         let parent = before
             .map(|before| if is_suspected(before, Suspicion::Damaged) { sound(before) } else { before });
-        let parent = parent.filter(|parent| !has_shrunk(path, parent, &file));
+        let parent =
+            parent.filter(|parent| classify(path, parent, now, false) == Change::Edit || !is_frame(path));
         self.cx.author.sign(path, file, parent)
     }
 

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_core::files::{Rank, split};
 use safelight_proto::journal::FileItem;
 
+use super::change::{Change, classify};
 use crate::scan::Scan;
 use crate::settling::Settling;
-use crate::tree::{Path, last_name, on_disk, package};
+use crate::tree::{Path, is_frame, last_name, on_disk, package, parent};
 
 #[derive(Default)]
 pub struct Moves<'a> {
@@ -63,7 +64,15 @@ impl<'a> Moves<'a> {
                 .filter(|found| found.0.0 == now.hash)
                 .or_else(|| equal(last_name(path)))
                 .or_else(|| equal(b""))
-                .or(with_photo);
+                .or(with_photo)
+                .or_else(|| {
+                    let reading = settling.reading(path).filter(|_| scan.record(path).is_none())?;
+                    let content = reading.likeness?.content();
+                    let found = free.range(((content, i64::MIN), &[][..], &[][..])..).next().copied()?;
+                    let is_edit = found.0.0 == content
+                        && classify(path, sources[found.2], reading, false) == Change::Edit;
+                    is_edit.then_some(found)
+                });
             // What leaves a package is a change of that package, which has its own time.
             let is_whole = |old: &[u8]| package(old).is_none_or(|own| !scan.found.contains_key(own));
             if let Some(found @ (_, _, old)) = found.filter(|found| is_whole(found.2)) {
@@ -75,13 +84,24 @@ impl<'a> Moves<'a> {
         }
         let unread =
             settling.0.iter().filter(|(_, pending)| pending.reading.is_none() && !pending.has_failed);
+        // A batch that renames and captions photos is read in several rounds.
+        let due = unread
+            .clone()
+            .filter(|(path, pending)| pending.is_settled && pending.stat.is_some() && is_frame(path));
+        let busy_folders = BTreeSet::from_iter(due.map(|(path, _)| parent(path)));
         let unread: BTreeSet<_> = unread
             .filter_map(|(path, _)| scan.stat(path))
             .map(|stat| (stat.bytes, stat.modified_ns))
             .collect();
         let rest = free.into_iter().map(|(.., path)| path);
-        moves.unsure =
-            rest.filter(|path| unread.contains(&(sources[path].bytes, sources[path].modified_ns))).collect();
+        moves.unsure = rest
+            .filter(|path| {
+                unread.contains(&(sources[path].bytes, sources[path].modified_ns))
+                    || (is_frame(path)
+                        && !scan.found.contains_key(*path)
+                        && busy_folders.contains(parent(path)))
+            })
+            .collect();
         moves
     }
 }

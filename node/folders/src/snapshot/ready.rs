@@ -55,7 +55,7 @@ impl<'a> Next<'a> {
         let mishap = self.damage.doubted.get(&path[..]).filter(|kind| self.damage.is_mishap(**kind));
         if mishap == Some(&Suspicion::Damaged)
             || self.result.held.contains(path)
-            || self.scan.record(path).is_some_and(|file| has_rotted(path, file, &now.file))
+            || self.scan.record(path).is_some_and(|file| has_rotted(path, file, now))
         {
             self.result.held.insert(path.clone());
             return false;

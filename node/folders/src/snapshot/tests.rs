@@ -1,5 +1,7 @@
+use super::damage::has_rotted;
 use super::*;
 use crate::disk::Stat;
+use crate::settling::Likeness;
 
 fn photo(content: u8) -> FileItem {
     FileItem {
@@ -43,6 +45,7 @@ fn play(scans: &[(u64, u8)]) -> Vec<(usize, usize)> {
                     is_blank: false,
                     is_known: false,
                     is_stored: false,
+                    likeness: None,
                 }),
             );
         }
@@ -63,31 +66,31 @@ fn the_first_of_many_damaged_files_is_held_with_the_others() {
     assert_eq!(play(&[(0, 1), (1000, 1)]), [(0, 0), (1, 0)], "a single one is kept");
 }
 
-#[test]
-fn an_awaited_photo_that_differs_only_behind_its_head_has_rotted() {
-    let (awaited, rotted) = (missing(&photo(1), None), FileItem { hash: photo(2).hash, ..photo(1) });
-    assert!(has_rotted(b"1.CR3", &awaited, &rotted));
-    assert!(
-        !has_rotted(b"1.CR3", &awaited, &FileItem { modified_ns: 1, ..photo(2) }),
-        "an edit of its metadata"
-    );
-    assert!(!has_rotted(b"Main.lrcat", &awaited, &rotted), "only photos are compared");
+/// A reading of `photo(1)` with other bytes, and its length and date.
+fn altered(likeness: Option<Likeness>) -> Reading {
+    let file = FileItem { modified_ns: 1, ..photo(2) };
+    Reading { file, is_flawed: false, is_blank: false, is_known: false, is_stored: false, likeness }
 }
 
 #[test]
-fn a_photo_with_its_length_date_and_head_but_other_bytes_has_rotted_wherever_it_lies() {
-    for now_at in ["1.CR3", "best/first.CR3"] {
-        let scanned = |file: FileItem| {
+fn an_awaited_photo_with_other_image_data_has_rotted() {
+    let awaited = missing(&photo(1), None);
+    assert!(has_rotted(b"1.CR3", &awaited, &altered(None)));
+    assert!(!has_rotted(b"1.CR3", &awaited, &altered(Some(Likeness::Image(awaited.hash)))));
+    assert!(!has_rotted(b"Main.lrcat", &awaited, &altered(None)), "only photos are compared");
+}
+
+#[test]
+fn a_photo_with_its_length_and_date_but_other_image_data_has_rotted_wherever_it_lies() {
+    for now_at in ["1.CR3", "best/1.CR3", "best/first.CR3"] {
+        let scanned = |reading: Reading| {
             let (mut scan, mut settling, none) = (Scan::default(), Settling::default(), &BTreeSet::new());
             let [old, new] = ["1.CR3", now_at].map(Path::from);
             scan.recorded.insert(old.clone(), Item::File(photo(1)));
             scan.found.insert(new.clone(), Found::File(Stat::default()));
             scan.changed.extend([old, new.clone()]);
             settling.observe(&scan, 0, 0);
-            settling.note(
-                &new,
-                Some(Reading { file, is_flawed: false, is_blank: false, is_known: false, is_stored: false }),
-            );
+            settling.note(&new, Some(reading));
             let author = Author { run: 1, nonce: 1 };
             let next = snapshot(
                 &scan,
@@ -104,11 +107,13 @@ fn a_photo_with_its_length_date_and_head_but_other_bytes_has_rotted_wherever_it_
             );
             (next.to_store.len(), next.edits.get(&new).cloned().flatten())
         };
+        let capture = Some(Likeness::Capture(photo(1).hash));
+        assert_eq!(scanned(altered(capture)), (0, Some(Item::File(rotten(&photo(1), 0)))));
         assert_eq!(
-            scanned(FileItem { hash: photo(2).hash, ..photo(1) }),
-            (0, Some(Item::File(rotten(&photo(1), 0))))
+            scanned(altered(Some(Likeness::Image(photo(1).hash)))),
+            (1, None),
+            "an edit of its metadata"
         );
-        assert_eq!(scanned(FileItem { modified_ns: 1, ..photo(2) }), (1, None), "an edit of its metadata");
     }
 }
 
@@ -124,7 +129,8 @@ fn save(
     scan.found.insert(path.clone(), Found::File(Stat { modified_ns: file.modified_ns, ..Stat::default() }));
     scan.changed.insert(path.clone());
     settling.observe(&scan, 0, 0);
-    let reading = Reading { file, is_flawed: is_blank, is_blank, is_known: false, is_stored: false };
+    let reading =
+        Reading { file, is_flawed: is_blank, is_blank, is_known: false, is_stored: false, likeness: None };
     let none = &BTreeSet::new();
     let author = Author { run: 1, nonce: 1 };
     let cx = Context { author, now_ms: 0, files: 60, frames: 60, sound: none, lost: none, is_trusted: false };
@@ -168,7 +174,14 @@ fn a_save_that_only_looks_damaged_is_kept_beside_the_missing_file_of_its_name() 
         scan.changed.insert(path.clone());
         let mut settling = Settling::default();
         settling.observe(&scan, 0, 0);
-        let reading = Reading { file, is_flawed: true, is_blank: false, is_known: false, is_stored: true };
+        let reading = Reading {
+            file,
+            is_flawed: true,
+            is_blank: false,
+            is_known: false,
+            is_stored: true,
+            likeness: None,
+        };
         settling.note(&path, Some(reading));
         let cx = Context {
             author: Author { run: 1, nonce: 1 },

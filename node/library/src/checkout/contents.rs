@@ -32,6 +32,22 @@ pub struct Located {
     pub places: Vec<Vec<Part>>,
     /// When it was taken in, it was a whole file of a known format.
     pub is_sound: bool,
+    pub capture: Option<Capture>,
+}
+
+/// What all edits of one photo's metadata have in common, unless they correct its time.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Capture {
+    /// Editors may drop the parts of a second.
+    second: i64,
+    camera: String,
+    pixels: Option<(u32, u32)>,
+}
+
+impl Capture {
+    pub fn new(clock_ms: i64, camera: String, pixels: Option<(u32, u32)>) -> Self {
+        Self { second: clock_ms.div_euclid(1000), camera, pixels }
+    }
 }
 
 /// Where the files of folders can be read, and what can stand in for them.
@@ -104,6 +120,9 @@ async fn read_places(
             let found = located.entry(entry.hash).or_default();
             found.places.push(parts(roll, entry));
             let (details, name) = (&entry.details, entry.path_bytes());
+            found.capture = details
+                .taken
+                .map(|taken| Capture::new(taken.clock_ms, details.camera.clone(), details.pixels));
             // Versions before 0.5.0 noted no flaws, so it takes a sign that the format is known.
             let is_known = details.taken.is_some()
                 || details.pixels.is_some()

@@ -133,6 +133,18 @@ impl Folder {
         Ok(self.store().recorded(self.id, wanted)?)
     }
 
+    /// The records in `top` and its subfolders, at a cost that grows with those alone.
+    pub fn recorded_below(&self, top: &[u8]) -> Result<Tree, Failure> {
+        let mut tree = Tree::new();
+        let mut queue = vec![top.to_vec()];
+        while let Some(within) = queue.pop() {
+            let (recorded, below) = self.store().recorded_in(self.id, &within)?;
+            tree.extend(recorded);
+            queue.extend(below);
+        }
+        Ok(tree)
+    }
+
     pub fn census(&self) -> Result<Arc<Census>, Failure> {
         let mut kept = self.shared.census.lock();
         if let Some(census) = &*kept {

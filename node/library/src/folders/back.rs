@@ -1,13 +1,14 @@
 //! Takes a folder back to an earlier moment. The present state stays in the history, so that can be undone.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use safelight_common::{Content, Failure, blocking};
 use safelight_folders::checkout::{Present, Refusal, Wish};
-use safelight_folders::tree::{Tree, file_at, on_disk, package, parent};
+use safelight_folders::tree::{Path, Tree, file_at, files, on_disk, package, parent};
 use safelight_folders::wanted;
-use safelight_proto::journal::Item;
+use safelight_proto::id::Hash;
+use safelight_proto::journal::{FileItem, Item, Presence};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -147,13 +148,35 @@ async fn make_latest(checkout: &Checkout, done: &Done) -> Result<(), Failure> {
     let leaving: BTreeMap<_, _> = done
         .steps()
         .filter_map(|(_, step)| step.before.as_ref()?.file().and_then(on_disk))
-        .map(|file| (&file.name, file))
+        .map(|file| (&file.name, file.hash))
         .collect();
-    let (folder, mut by_shoot) = (&checkout.mounted.folder, BTreeMap::<_, (Vec<Source>, Options)>::new());
-    for (path, file) in done.steps().filter_map(|(path, step)| Some((path, step.coming()?))) {
-        let Some(undone) = leaving.get(&file.name).filter(|undone| undone.hash != file.hash) else {
-            continue;
-        };
+    let coming = done.steps().filter_map(|(path, step)| Some((path, step.coming()?)));
+    let replacing = coming.filter_map(|(path, file)| {
+        let undone = leaving.get(&file.name).filter(|undone| **undone != file.hash)?;
+        Some((path, file, Some(*undone)))
+    });
+    store_as_latest(checkout, replacing.collect()).await
+}
+
+/// The same for removed files that were brought back. The owner may have removed them because a later save was damaged.
+pub async fn make_revived_latest(checkout: &Checkout, revived: BTreeSet<Path>) -> Result<(), Failure> {
+    if revived.is_empty() {
+        return Ok(());
+    }
+    let back =
+        checkout.mounted.folder.with(move |folder| folder.recorded(|path, _| revived.contains(path))).await?;
+    let there = files(&back).filter(|(_, file)| file.presence == Presence::There);
+    store_as_latest(checkout, there.map(|(path, file)| (path, file, None)).collect()).await
+}
+
+/// Lists each file anew, as an edit of the given content or else of all versions that its shoot has.
+async fn store_as_latest(
+    checkout: &Checkout,
+    files: Vec<(&Path, &FileItem, Option<Hash>)>,
+) -> Result<(), Failure> {
+    let folder = &checkout.mounted.folder;
+    let mut by_shoot = BTreeMap::<_, (Vec<Source>, Options)>::new();
+    for (path, file, undone) in files {
         // The shoot may have another name by now.
         let shoots = shoots_with(&folder.library.engine, Content::of_item(file)).await?;
         let Some((shoot, _)) = shoots
@@ -165,7 +188,7 @@ async fn make_latest(checkout: &Checkout, done: &Done) -> Result<(), Failure> {
         };
         let (sources, options) = by_shoot.entry(shoot.clone()).or_default();
         sources.push(Source::new(checkout.mounted.drive.at(path), &file.name, file.bytes));
-        options.parents.insert(file.name.clone(), undone.hash);
+        options.parents.extend(undone.map(|undone| (file.name.clone(), undone)));
     }
     for (shoot, (sources, options)) in by_shoot {
         ingest_files(

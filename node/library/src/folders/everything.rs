@@ -7,6 +7,7 @@ use safelight_common::{Content, Failure, Outcome, RawPath, Reporter, blocking};
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
 use safelight_folders::history::History;
+use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Item, Presence, Subject};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,12 +15,15 @@ use serde::{Deserialize, Serialize};
 use super::export::{Export, complete, open_target};
 use super::{FolderChoice, Studios, all};
 use crate::checkout::contents::Sources;
+use crate::checkout::origins::history_path;
 use crate::lookup::custody::{Custody, custody, is_recoverable};
 use crate::restore::document::RestoreDoc;
 use crate::restore::files::Folders;
 use crate::restore::in_folders::InFolders;
 use crate::restore::{Restore, restore_with};
 use crate::shoots::{list_shoots, title};
+use crate::store::with_store;
+use crate::watches::WatchSettings;
 
 /// Brings back all folders as they last were, and the latest versions of all other files in a folder for each shoot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -95,7 +99,16 @@ async fn exports(
             histories.iter().filter(is_its_past).any(|history| history.subject == Subject::Working);
         let mut export = Export { tree: at.tree(engine).await?, at, below: String::new() };
         export.include_freed();
-        if was_working && leave_moved_files(&mut export, &found, &studios) && export.items().next().is_some()
+        if leave_files_of_renamed(engine, &mut export, &found).await? {
+            if export.items().next().is_some() {
+                reporter.notice(format!(
+                    "{} went on under another name. Only the files that the later folder never had come back under this one.",
+                    export.at.path()
+                ));
+            }
+        } else if was_working
+            && leave_moved_files(&mut export, &found, &studios)
+            && export.items().next().is_some()
         {
             reporter.notice(format!(
                 "Of your former working folder {}, only what the later one lacks comes back.",
@@ -135,6 +148,41 @@ fn leave_moved_files(former: &mut Export, later: &[Export], studios: &Studios) -
         former.tree.retain(|_, item| matches!(item, Item::File(file) if !moved.contains(&file.hash)));
     }
     has_moved
+}
+
+/// If a folder is no longer protected, and a `later` one of its studio began with most of its files at their paths, takes those
+/// files out of it; whether it did. The later one has them, or what the owner has made of them.
+async fn leave_files_of_renamed(
+    engine: &Engine,
+    former: &mut Export,
+    later: &[Export],
+) -> Result<bool, Failure> {
+    let old = &former.at.history;
+    let is_protected = old.studio == engine.me
+        && WatchSettings::protected(&engine.store).iter().any(|path| history_path(path) == old.folder);
+    let successors = later.iter().map(|export| &export.at.history);
+    let successors =
+        successors.filter(|new| new.studio == old.studio && new.began_ms > former.at.mark.time_ms);
+    let successors = Vec::from_iter(successors.map(|new| new.id));
+    if is_protected || old.subject != Subject::Watched || successors.is_empty() {
+        return Ok(false);
+    }
+    let own = Vec::from_iter(former.at.files(&former.tree).map(|(path, file)| (path.clone(), file.hash)));
+    let count = own.len();
+    let went_on = with_store(engine, move |store| {
+        let keys = store.keys_with(&own.iter().map(|(_, content)| *content).collect())?;
+        let found_in = |history| {
+            let has_had = |(path, content): &&(Vec<u8>, Hash)| {
+                let past = keys.get(history).and_then(|keys| keys.get(path)).into_iter().flatten();
+                past.filter_map(|(_, item)| item.as_ref()?.file()).any(|file| file.hash == *content)
+            };
+            HashSet::<_>::from_iter(own.iter().filter(has_had).map(|(path, _)| path.clone()))
+        };
+        Ok(successors.iter().map(found_in).find(|paths| 2 * paths.len() > count))
+    });
+    let Some(went_on) = went_on.await? else { return Ok(false) };
+    former.tree.retain(|path, item| item.file().is_some() && !went_on.contains(path));
+    Ok(true)
 }
 
 fn has_all(whole: &Export, part: &Export) -> bool {

@@ -96,5 +96,5 @@ pub(crate) fn stored(source: &Source, shoot: &str, content: Content, stat: Stat)
         name: source.name_bytes().to_vec(),
         ..item_at(&source.path, content, stat)
     };
-    Reading { file, is_flawed: false, is_blank: false, is_known: false, is_stored: true }
+    Reading { file, is_flawed: false, is_blank: false, is_known: false, is_stored: true, likeness: None }
 }

@@ -14,6 +14,7 @@ pub mod import;
 pub mod namesakes;
 pub mod other_jobs;
 pub mod refill;
+pub mod regrouping;
 pub mod removed_catalogs;
 pub mod sorting;
 pub mod succession;

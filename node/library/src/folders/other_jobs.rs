@@ -82,7 +82,7 @@ pub async fn folders_of_two_shoots(library: &Library, shoot: &Members) -> Result
 ///
 /// A file is marked as a guest when it is moved anywhere but into a subfolder, which includes sorting within its own job. So a
 /// guest is still at home in a folder that has the shoot's name, or in which the shoot has files that were never moved out.
-fn in_other_jobs(tree: &Tree, names: &BTreeSet<String>) -> Vec<Guest> {
+pub(super) fn in_other_jobs(tree: &Tree, names: &BTreeSet<String>) -> Vec<Guest> {
     let present = || {
         let present = files(tree).filter(|(_, file)| file.presence != Presence::Removed);
         present.map(|(key, file)| (path_of(key), file))
@@ -144,6 +144,14 @@ pub(crate) fn is_named_after(folder: &[u8], shoot: &str) -> bool {
     let is_dated =
         name.strip_suffix(&shoot).is_some_and(|date| date.bytes().all(|byte| byte.is_ascii_digit()));
     !shoot.is_empty() && (is_dated || letters(folder) == shoot)
+}
+
+/// Whether the names are equal apart from dates and numbers, as `2026-06-13 Smith` and "Smith (2)" are.
+pub(crate) fn is_named_like(folder: &[u8], shoot: &str) -> bool {
+    let letters =
+        |text: &[u8]| String::from_iter(caseless(text).chars().filter(|letter| letter.is_alphabetic()));
+    let own = letters(last_name(folder));
+    is_named_after(folder, shoot) || !own.is_empty() && own == letters(shoot.as_bytes())
 }
 
 /// Whether a folder is a year or a month, which holds jobs and is not one itself.

@@ -168,20 +168,23 @@ fn inherited(folder: &Folder) -> Result<Tree, Failure> {
 }
 
 /// Has the files that were removed at these paths come back, unless something there is missing or freed; for a single file whose
-/// last save looks damaged, the save before. Returns whether anything was ever recorded at each. Blocks.
-pub fn ask_for(folder: &Folder, paths: &[Path]) -> Result<bool, Failure> {
+/// last save looks damaged, the save before. Returns the paths of the removed files, or `None` if one of `paths` never had any. Blocks.
+pub fn ask_for(folder: &Folder, paths: &[Path]) -> Result<Option<BTreeSet<Path>>, Failure> {
     let _alone = folder.lock();
+    let mut revived = BTreeSet::new();
     for meant in paths {
         let part = folder.recorded(|key, _| is_within(path_of(key), meant))?;
         if part.is_empty() {
-            return Ok(false);
+            return Ok(None);
         }
         if !part.values().any(is_absent) {
-            folder.record(&revive(&part, author()?))?;
+            let edits = revive(&part, author()?);
+            folder.record(&edits)?;
+            revived.extend(edits.into_keys());
         }
         folder.record(&undo_damage(&part, meant))?;
     }
-    Ok(true)
+    Ok(Some(revived))
 }
 
 fn is_absent(item: &Item) -> bool {

@@ -49,7 +49,7 @@ pub struct Signs {
 #[derive(Debug, Clone)]
 pub struct CodedData {
     marker: &'static [u8],
-    start: u64,
+    pub start: u64,
     /// The offset of the first end marker after `start`.
     end: Option<u64>,
     /// A sound encoder cannot produce a sector of zeros here.

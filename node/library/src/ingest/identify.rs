@@ -147,7 +147,8 @@ impl Worker {
             .chain(walked.take_while(|_| self.settings.files.is_none()));
         let time = |source: Source| {
             let key = (Some(describer.mark(&source)), source.name_bytes());
-            let is_new = !shelf.has_like(key.1, source.len);
+            let is_new = !shelf.has_like(key.1, source.len)
+                && !self.settings.of_other_shoots.contains_key(&source.path);
             let time = read.get(&key).copied().or_else(|| {
                 Some(clock_of(&is_new.then(|| glance(&source, &mut describer, &self.reporter))??))
             });
@@ -178,6 +179,14 @@ impl Evidence for Gathered<'_> {
 
     fn parent(&self, path: &[u8]) -> Option<Hash> {
         self.options.parents.get(path).copied()
+    }
+
+    fn is_retagged(&self, path: &[u8]) -> bool {
+        self.options.retagged.contains(path)
+    }
+
+    fn is_one_drive(&self) -> bool {
+        self.options.drive_mark.is_some()
     }
 
     fn is_new(&self, path: &[u8]) -> bool {

@@ -29,6 +29,7 @@ mod ahead;
 mod batch;
 mod beside;
 pub mod card;
+pub mod card_jobs;
 pub(crate) mod damage;
 mod describe;
 pub mod document;
@@ -63,13 +64,15 @@ mod thumbnails;
 mod versions;
 mod worker;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng;
-use safelight_common::{DEFAULT_TIMEOUT, Failure, NodeError, Outcome, RawPath, Reporter, notice, random};
+use safelight_common::{
+    Content, DEFAULT_TIMEOUT, Failure, NodeError, Outcome, RawPath, Reporter, notice, random,
+};
 use safelight_core::seal::SHOOT_NAME;
 use safelight_core::seal::{ReadingPublic, seal_text};
 use safelight_engine::Engine;
@@ -149,6 +152,10 @@ pub struct Settings {
     except: BTreeSet<PathBuf>,
     /// Files that look like these are passed over.
     listed: Option<Arc<Listed>>,
+    /// The `files` are one job of a card, which is judged as a whole afterwards.
+    is_part_of_card: bool,
+    /// Files that were found in other shoots, and are passed over.
+    of_other_shoots: HashMap<PathBuf, Content>,
     /// Most bytes of files in a roll.
     roll_bytes: u64,
     /// Most files in a roll.
@@ -165,6 +172,8 @@ impl Default for Settings {
             files: None,
             except: BTreeSet::new(),
             listed: None,
+            is_part_of_card: false,
+            of_other_shoots: HashMap::new(),
             roll_bytes: ROLL_BYTES,
             roll_files: ROLL_FILES,
             least_bytes: 64 * 1024 * 1024,
@@ -191,9 +200,13 @@ pub struct Shoot {
 /// Takes files in. Ends when they are stored, or when the shoot is safe, as was asked.
 pub async fn ingest(
     library: &Arc<Library>,
-    request: Ingest,
+    mut request: Ingest,
     reporter: &Reporter,
 ) -> Result<Outcome<IngestDoc>, Failure> {
+    if !request.options.earlier_jobs.is_empty() {
+        Box::pin(card_jobs::take_earlier(library, &request, reporter)).await?;
+        request.options.only_new = true;
+    }
     ingest_except(library, request, BTreeSet::new(), reporter).await
 }
 
@@ -240,10 +253,10 @@ async fn ingest_with(
     library: &Arc<Library>,
     mut request: Ingest,
     reporter: &Reporter,
-    settings: Settings,
+    mut settings: Settings,
 ) -> Result<Outcome<IngestDoc>, Failure> {
     let is_card = !request.by_listing;
-    request.options.is_card = is_card;
+    request.options.is_card = is_card || settings.is_part_of_card;
     let _busy = library.engine.scrubs.busy();
     if let Err(refusal) = library.engine.home.take_photos() {
         gaps::refuse(library, &request, settings).await;
@@ -253,11 +266,16 @@ async fn ingest_with(
     drives::refresh(&library.engine).await;
     let mut random = new_rng()?;
     let shoot = find_or_name(&library.engine, &request.shoot, &mut random).await?;
-    let mut worker =
-        Worker::new(Arc::clone(library), shoot.clone(), &request, settings, reporter.clone(), random);
     let paths = request.paths();
     let waits_for_card = is_card && request.wait == Wait::Safe;
     let snapshot = if waits_for_card { Some(swap::Snapshot::take(paths.clone()).await) } else { None };
+    if request.options.only_new {
+        let only = settings.files.as_deref();
+        settings.of_other_shoots =
+            card_jobs::of_other_shoots(library, paths.clone(), only, &shoot.name, reporter).await?;
+    }
+    let mut worker =
+        Worker::new(Arc::clone(library), shoot.clone(), &request, settings, reporter.clone(), random);
     let mut copy = if request.options.no_working_copy {
         None
     } else {
@@ -271,7 +289,14 @@ async fn ingest_with(
         .await
         .map_err(|error| Failure::from(NodeError::broke_off("taking photos in", error)))??;
     drop(writing);
-    let passed_over = twins(&library.engine, std::mem::take(&mut taken.passed_over), |_, _| true).await?;
+    let contents = std::mem::take(&mut taken.passed_over);
+    let distinct = BTreeSet::from_iter(contents.iter().map(|content| content.hash)).len();
+    let passed_over = twins(&library.engine, contents, |_, _| true).await?;
+    if is_card && passed_over.len() < distinct {
+        let why =
+            notice!("some of its files were deleted from their shoot while it was read. Take it in again");
+        taken.sources.iter_mut().for_each(|source| _ = source.problem.get_or_insert_with(|| why.clone()));
+    }
     passed_over.into_values().for_each(|(roll, place)| files.add(roll, [place]));
     if is_card {
         rest_of_card::check(library, request.paths(), &mut taken, &mut files, reporter).await?;

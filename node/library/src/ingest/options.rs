@@ -9,6 +9,7 @@ use safelight_proto::id::Hash;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::card_jobs::EarlierJob;
 use crate::naming::template::Template;
 
 /// What people may add to an ingest.
@@ -29,6 +30,12 @@ pub struct Options {
     pub no_working_copy: bool,
     /// The answer lists every file with its checksums.
     pub list_files: bool,
+    /// Photos that other shoots have are not added to this one.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub only_new: bool,
+    /// The parts of the card that go to other shoots. The rest is then taken as with `only_new`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub earlier_jobs: Vec<EarlierJob>,
     /// The files come from the working folder, under the names that they have in the shoot.
     #[serde(skip)]
     pub are_edits: bool,
@@ -47,6 +54,12 @@ pub struct Options {
     /// The names in a watched folder that no file had at the last look.
     #[serde(skip)]
     pub new_names: BTreeSet<Vec<u8>>,
+    /// The names of the photos whose image data is that of the content which they were saved over.
+    #[serde(skip)]
+    pub retagged: BTreeSet<Vec<u8>>,
+    /// The source mark of edits from a folder on an external drive. It is the same on every computer.
+    #[serde(skip)]
+    pub drive_mark: Option<u64>,
 }
 
 impl Options {

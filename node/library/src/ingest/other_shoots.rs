@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use safelight_common::notice::terminal;
 use safelight_common::units::{plain, sample};
 use safelight_common::{Content, Reporter, notice};
 use safelight_engine::Engine;
@@ -21,9 +22,10 @@ pub(super) async fn report(engine: &Arc<Engine>, own: &str, photos: Vec<Content>
         reporter.notice(notice!(
             "photos-of-other-shoots",
             "Some of these photos were already in {}, and are now in '{}', too. If they belong to another client, remove them before \
-             you send this shoot.",
+             you send this shoot{}.",
             sample(&Vec::from_iter(others)),
-            plain(own)
+            plain(own),
+            terminal(". Next time, --only-new leaves them out", "")
         ));
     }
 }

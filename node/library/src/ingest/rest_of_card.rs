@@ -85,9 +85,7 @@ async fn first_problem(
     files: &mut Places,
     reporter: &Reporter,
 ) -> Result<Option<Notice>, Failure> {
-    let engine = &library.engine;
-    let suspects = Readings::of(&library.backlog);
-    let mut damaged_by_roll = BTreeMap::new();
+    let mut stored = Stored::new(library);
     let card = card.to_owned();
     let named = Arc::clone(named);
     for path in blocking(move || other_files(&card, &named)).await {
@@ -95,24 +93,55 @@ async fn first_problem(
         let file = path.clone();
         let content =
             if reporter.is_cancelled() { None } else { blocking(move || Content::read(&file).ok()).await };
-        let found = twins(engine, Vec::from_iter(content), |_, _| true).await?;
-        let Some((hash, (roll, place))) = found.into_iter().next() else { return Ok(Some(unknown(&path))) };
+        let Some(content) = content else { return Ok(Some(unknown(&path))) };
+        match stored.standing(content).await? {
+            Standing::Unknown => return Ok(Some(unknown(&path))),
+            Standing::Doubtful => return Ok(Some(damaged(&path))),
+            Standing::Sound(roll, place) => files.add(roll, [place]),
+        }
+    }
+    Ok(None)
+}
+
+/// How the library has a file of a card.
+pub(super) enum Standing {
+    Unknown,
+    /// Only as a damaged reading.
+    Doubtful,
+    Sound(RollId, u32),
+}
+
+/// Looks up files of a card that are not taken in now.
+pub(super) struct Stored<'a> {
+    engine: &'a Arc<Engine>,
+    suspects: Readings,
+    damaged_by_roll: BTreeMap<RollId, Option<BTreeSet<u32>>>,
+}
+
+impl<'a> Stored<'a> {
+    pub(super) fn new(library: &'a Library) -> Self {
+        Self {
+            engine: &library.engine,
+            suspects: Readings::of(&library.backlog),
+            damaged_by_roll: BTreeMap::new(),
+        }
+    }
+
+    pub(super) async fn standing(&mut self, content: Content) -> Result<Standing, Failure> {
+        let found = twins(self.engine, vec![content], |_, _| true).await?;
+        let Some((roll, place)) = found.into_values().next() else { return Ok(Standing::Unknown) };
         // Another computer may have taken the file in, so its entry is asked, too.
-        let is_doubtful = match suspects.is_accepted(hash) {
+        let is_doubtful = match self.suspects.is_accepted(content.hash) {
             Some(is_accepted) => !is_accepted,
-            None => match damaged_by_roll.entry(roll) {
+            None => match self.damaged_by_roll.entry(roll) {
                 Entry::Occupied(known) => known.into_mut(),
-                Entry::Vacant(new) => new.insert(damaged_entries(engine, roll).await?),
+                Entry::Vacant(new) => new.insert(damaged_entries(self.engine, roll).await?),
             }
             .as_ref()
             .is_none_or(|damaged| damaged.contains(&place)),
         };
-        if is_doubtful {
-            return Ok(Some(damaged(&path)));
-        }
-        files.add(roll, [place]);
+        Ok(if is_doubtful { Standing::Doubtful } else { Standing::Sound(roll, place) })
     }
-    Ok(None)
 }
 
 /// `None` if the roll's catalog cannot be read.

@@ -120,7 +120,10 @@ impl Worker {
     /// Takes in everything under `paths`, with a copy in `staging`.
     pub fn run(&mut self, paths: &[PathBuf], staging: Option<Arc<Staging>>) -> Result<Tally, Failure> {
         let except = self.settings.except.clone();
-        self.describer.marks = paths.iter().map(|path| source_mark(path, self.ingested_ms)).collect();
+        self.describer.marks = paths
+            .iter()
+            .map(|path| self.options.drive_mark.unwrap_or_else(|| source_mark(path, self.ingested_ms)))
+            .collect();
         let mut cards = None;
         let walk: Box<dyn Iterator<Item = (usize, Found)>> = match self.settings.files.clone() {
             Some(files) => {
@@ -214,17 +217,20 @@ impl Worker {
 
     /// Counts a file that need not be taken in, if it is one.
     fn pass_over(&mut self, source: &Source) -> bool {
-        let Some(file) = self.settings.listed.as_ref().and_then(|listed| listed.passes_over(source)) else {
+        let listed = self.settings.listed.as_ref().and_then(|listed| listed.passes_over(source));
+        let elsewhere = || Some((*self.settings.of_other_shoots.get(&source.path)?, Custody::Kept));
+        let Some((content, custody)) = listed.map(|file| (file.content, file.custody)).or_else(elsewhere)
+        else {
             return false;
         };
         self.expected.files = self.expected.files.saturating_sub(1);
         self.expected.bytes = self.expected.bytes.saturating_sub(source.len);
-        if file.custody == Custody::Deleted {
+        if custody == Custody::Deleted {
             self.total.by_rule.count(Fate::LeftOut(DELETED), 1);
         } else {
             self.total.known += 1;
             self.total.took(source.root);
-            self.total.passed_over.push(file.content);
+            self.total.passed_over.push(content);
         }
         true
     }

@@ -10,6 +10,7 @@ use safelight_common::{Failure, RawPath};
 use safelight_core::shown::plain as quoted;
 use safelight_engine::names::normal_name;
 use safelight_library::cards::CardDoc;
+use safelight_library::ingest::card_jobs::{CardJob, EarlierJob};
 use safelight_platform::path::as_typed;
 
 use crate::cli::args::GlobalArgs;
@@ -58,12 +59,58 @@ fn proposal(cards: &[CardDoc], last: Option<&str>) -> Option<String> {
     newest.looks_like.clone().or_else(by_day)
 }
 
-/// Asks what the shoot is called. A name that differs from a known one by a slip of the hand is asked about: a shoot in two
-/// halves is hard to find.
-pub fn ask_name(client: &Client, cards: &[CardDoc]) -> Result<String, Failure> {
+/// The cards that are plugged in, if `paths` names nothing else.
+pub fn among(client: &Client, paths: &[RawPath]) -> Result<Vec<CardDoc>, Failure> {
+    let mut cards = read::<CardsDoc>(client.perform(Cards {}.into(), |_| {})?)?.cards;
+    cards.retain(|card| paths.contains(&card.path));
+    Ok(if cards.len() == paths.len() { cards } else { Vec::new() })
+}
+
+fn described(job: &CardJob) -> String {
+    format!("{}, {} ({})", job.day, job.hours, counted(job.photos, "photo", "photos"))
+}
+
+/// Offers to split a single card at its pauses. Returns the jobs before the last, each with its shoot.
+pub fn ask_for_split(client: &Client, cards: &[CardDoc]) -> Result<Vec<EarlierJob>, Failure> {
+    let [CardDoc { jobs, .. }] = cards else { return Ok(Vec::new()) };
+    let Some((_, earlier)) = jobs.split_last() else { return Ok(Vec::new()) };
+    let list = String::from_iter(jobs.iter().map(|job| format!("\n  {}", described(job))));
+    if !ask(
+        &format!("The new photos on this card were taken hours apart:{list}"),
+        "Put them into separate shoots?",
+    )? {
+        return Ok(Vec::new());
+    }
+    let named = |job: &CardJob| {
+        let question = format!("What is the shoot of {} called?", described(job));
+        Ok(EarlierJob {
+            shoot: ask_shoot(client, &question, |_| Some(job.day.clone()))?,
+            until_ms: job.until_ms,
+        })
+    };
+    earlier.iter().map(named).collect()
+}
+
+/// Asks what the shoot of the cards is called, or that of the last job if the card `is_split`.
+pub fn ask_name(client: &Client, cards: &[CardDoc], is_split: bool) -> Result<String, Failure> {
+    match cards.first().and_then(|card| card.jobs.last()).filter(|_| is_split) {
+        Some(job) => ask_shoot(client, &format!("What is the shoot of {} called?", described(job)), |_| {
+            Some(job.day.clone())
+        }),
+        None => ask_shoot(client, "What is the shoot called?", |last| proposal(cards, last)),
+    }
+}
+
+/// `propose` gets the name of the last shoot. A name that differs from a known one by a slip of the hand is asked about: a shoot in
+/// two halves is hard to find.
+fn ask_shoot(
+    client: &Client,
+    question: &str,
+    propose: impl FnOnce(Option<&str>) -> Option<String>,
+) -> Result<String, Failure> {
     let known = read::<ShootsDoc>(client.perform(Shoots {}.into(), |_| {})?)?.shoots;
     let last = known.iter().max_by_key(|known| &known.last_taken).and_then(|last| last.shoot.name.as_deref());
-    let name = ask_for("What is the shoot called?", proposal(cards, last).as_deref(), values::shoot)?;
+    let name = ask_for(question, propose(last).as_deref(), values::shoot)?;
     let known: Vec<String> = known.into_iter().filter_map(|known| known.shoot.name).collect();
     let Some(known) = meant(&name, &known) else { return Ok(name) };
     let situation = format!("There is a shoot called \"{}\".", quoted(known));
@@ -112,6 +159,7 @@ mod tests {
             day: Some("2026-11-22".into()),
             cameras: ["Canon EOS R6".into()].into(),
             looks_like: None,
+            jobs: Vec::new(),
         };
         assert_eq!(told(&card), "Memory card /media/anna/EOS: 1,204 files, 61 GB, Canon EOS R6");
         let known = CardDoc { looks_like: Some("Jones".into()), ..card.clone() };

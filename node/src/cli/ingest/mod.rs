@@ -43,6 +43,9 @@ pub struct IngestArgs {
     /// months are looked into. Goes on where it stopped
     #[arg(long, requires = "paths", conflicts_with_all = ["shoot", "name_template", "dry_run", "report", "eject"])]
     shoot_per_folder: bool,
+    /// Leave out photos that are already in another shoot, such as last week's job on the card [default without --shoot]
+    #[arg(long, conflicts_with_all = ["shoot_per_folder", "dry_run"])]
+    only_new: bool,
     /// Read the cards twice, and compare: for a card, reader or cable that you do not trust. Takes twice the time
     #[arg(long)]
     verify_source: bool,
@@ -99,12 +102,8 @@ struct Done {
 
 pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let IngestArgs { paths, shoot, shoot_per_folder, wait, report, .. } = args;
-    let options = Options {
-        is_archive: false,
-        is_card: false,
-        parents: Default::default(),
-        new_names: Default::default(),
-        saved_over: Default::default(),
+    let mut options = Options {
+        only_new: args.only_new,
         verify_source: args.verify_source,
         clocks: args.clock.into_iter().collect(),
         client: args.client,
@@ -112,7 +111,7 @@ pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         name_template: args.name_template,
         no_working_copy: args.no_working_copy,
         list_files: report.is_some(),
-        are_edits: false,
+        ..Options::default()
     };
     if shoot_per_folder {
         return archive::ingest(&paths, wait, options, global);
@@ -128,7 +127,13 @@ pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     };
     let shoot = match shoot {
         Some(shoot) => shoot,
-        None => cards::ask_name(&global.client()?, &cards)?,
+        None => {
+            let client = global.client()?;
+            let cards = if cards.is_empty() { cards::among(&client, &paths)? } else { cards };
+            options.only_new = true;
+            options.earlier_jobs = cards::ask_for_split(&client, &cards)?;
+            cards::ask_name(&client, &cards, !options.earlier_jobs.is_empty())?
+        }
     };
     let request = Ingest { paths, shoot, wait, by_listing: false, options };
     match args.dry_run {

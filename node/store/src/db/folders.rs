@@ -1,6 +1,6 @@
 //! The recorded trees of this computer's folders, and which of their changes the journal lacks.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::path::Path;
 
@@ -79,6 +79,10 @@ pub struct FolderState {
     /// For a folder on a share, the digests of the other studios' folders that have the same files.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub same_on_share: BTreeSet<[u8; 32]>,
+    /// The shoots whose photos have moved between its subfolders, and that have yet to follow. Each says whether they came from a
+    /// folder that was named like it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub disturbed_shoots: BTreeMap<String, bool>,
 }
 
 impl FolderState {
@@ -289,6 +293,7 @@ impl Store {
             pending_samples: Vec::new(),
             is_deleted: false,
             same_on_share: BTreeSet::new(),
+            disturbed_shoots: BTreeMap::new(),
             is_outdated: false,
             inner_drives: Vec::new(),
         };

@@ -181,7 +181,9 @@ impl Desk {
         let is_package_stuck = studio.held.iter().any(|path| package(path).is_some());
         let troubled = Vec::from_iter(drive.closed.iter().chain(&drive.in_use).chain(&studio.held));
         let waits = |path: &Path| {
-            (is_busy && path == RESTLESS.as_bytes())
+            // A damaged file waits for those that change with it.
+            let is_noise = drive.file(path).is_some_and(|file| !content_of(&file).is_multiple_of(2));
+            (is_busy && (path == RESTLESS.as_bytes() || is_noise))
                 || (is_package_stuck && package(path).is_some())
                 || troubled.iter().any(|own| is_within(path, own))
         };

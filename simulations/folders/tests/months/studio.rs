@@ -196,6 +196,7 @@ impl Studio {
                 is_blank: false,
                 is_known: world.stored.contains(&content_of(&file)),
                 is_stored: false,
+                likeness: None,
                 file,
             };
             self.settling.note(&path, file.map(reading));

@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, Signal, blocking, timing};
+use safelight_common::{DEFAULT_TIMEOUT, Failure, Notice, Reporter, Signal, Step, blocking, notice, timing};
 use safelight_engine::tasks::{Job, Next, Worker};
 
 use crate::cards::{CardDoc, card_at, plugged_in};
 use crate::context::Library;
+use crate::ingest::card_jobs::CardJob;
+use crate::ingest::options::Options;
 use crate::ingest::survey::{Found, sources};
 use crate::ingest::{Ingest, gaps, ingest};
 use crate::watches::{CardWatch, WatchState, WatchTarget};
@@ -57,11 +59,28 @@ async fn take_in(library: &Arc<Library>, watch: &CardWatch, card: CardDoc, repor
     }
     let shoot = watch.shoot.clone().or(card.looks_like).or(card.day).unwrap_or_else(|| UNDATED.into());
     let open = gaps::open(library, vec![(card.path.as_path().to_owned(), card.files.max(1))], &shoot).await;
-    let request = Ingest { paths: vec![card.path], shoot, ..Ingest::default() };
+    let notes = Vec::from_iter(offer_to_split(&card.jobs, &shoot));
+    let options = Options { only_new: true, ..Options::default() };
+    let request = Ingest { paths: vec![card.path], shoot, options, ..Ingest::default() };
     let problem = match ingest(library, request, reporter).await {
         Ok(done) => done.document.working_copy.and_then(|copy| copy.problem),
         Err(failure) => Some(failure.message),
     };
     gaps::abandon(library, open).await;
-    library.watches.note(WatchTarget::Cards, WatchState { problem, ..WatchState::default() });
+    library.watches.note(WatchTarget::Cards, WatchState { problem, notes, ..WatchState::default() });
+}
+
+fn offer_to_split(jobs: &[CardJob], shoot: &str) -> Option<Notice> {
+    let [first, second, ..] = jobs else { return None };
+    Some(notice!(
+        "card-has-jobs",
+        "Your last card has photos from {}, {}, and from {}, {}. All went into '{}'. If they are of different jobs, drag one job's \
+         photos into a folder of their own in your working folder, or split the shoot: `{}`",
+        &first.day,
+        &first.hours,
+        &second.day,
+        &second.hours,
+        shoot,
+        Step::SplitShoot
+    ))
 }

@@ -10,6 +10,7 @@ mod gathered;
 mod gathering;
 mod hanging;
 mod inner_drives;
+mod likeness;
 mod links;
 mod losses;
 mod misplaced;

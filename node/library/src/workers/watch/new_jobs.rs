@@ -11,12 +11,11 @@ use std::time::Duration;
 use safelight_common::{Content, Failure, blocking};
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
-use safelight_folders::names::caseless;
 use safelight_folders::tree::{Path, ancestors, is_frame, join, last_name, parent, path_of};
 use safelight_proto::id::Hash;
 use safelight_proto::journal::FileItem;
 
-use crate::folders::other_jobs::{is_named_after, is_year_or_month};
+use crate::folders::other_jobs::{is_named_like, is_year_or_month};
 use crate::ingest::survey::Source;
 use crate::layout::names;
 use crate::listing::{Listing, shown};
@@ -239,12 +238,4 @@ fn later_names(paths: &[&[u8]], shoot_names: &BTreeSet<String>) -> Vec<String> {
 /// Decides for a folder that has a shoot's name. A single shared file may be a logo, unless little else is there yet.
 fn is_same_job(shared: usize, in_folder: usize, in_shoot: usize) -> bool {
     shared > 1 || shared == 1 && (in_folder <= 2 || in_shoot == 1)
-}
-
-/// Whether the names are equal apart from dates and numbers, as `2026-06-13 Smith` and "Smith (2)" are.
-fn is_named_like(folder: &[u8], shoot: &str) -> bool {
-    let letters =
-        |text: &[u8]| String::from_iter(caseless(text).chars().filter(|letter| letter.is_alphabetic()));
-    let own = letters(last_name(folder));
-    is_named_after(folder, shoot) || !own.is_empty() && own == letters(shoot.as_bytes())
 }

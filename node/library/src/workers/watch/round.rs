@@ -26,6 +26,7 @@ use crate::checkout::contents::locate;
 use crate::checkout::drive::{Drive, stat};
 use crate::checkout::folder::{Folder, author};
 use crate::folders::import::item_at;
+use crate::folders::regrouping::disturbed;
 use crate::ingest::damage::{Damage, Structure};
 use crate::ingest::flaws::FlawFinder;
 use crate::lookup::custody::{Custody, custody, is_recoverable};
@@ -72,6 +73,7 @@ impl Round<'_> {
         let (familiar, unread) = self.split_off_familiar(arrivals).await?;
         due.extend(familiar);
         self.read(&due, &snapshots).await?;
+        self.compare_photos(&due).await?;
         let sound = Arc::new(self.sound_contents().await?);
         let mut next = self.snapshot(&sound).await?;
         next.to_store.extend(unread.into_iter().map(|path| (path, None)));
@@ -87,6 +89,8 @@ impl Round<'_> {
         }
         self.sync_originals(&mut next).await?;
         let scan = Arc::clone(&self.scan);
+        let disturbed =
+            if self.one_shoot().is_none() { disturbed(&scan, &next.moved) } else { BTreeMap::new() };
         let recorded = self
             .folder
             .with(move |folder| {
@@ -104,7 +108,16 @@ impl Round<'_> {
                 {
                     return Ok(None);
                 }
-                folder.record(&next.edits).map(|()| Some(next))
+                if disturbed.is_empty() {
+                    return folder.record(&next.edits).map(|()| Some(next));
+                }
+                folder.change(&next.edits, |state| {
+                    for (shoot, was_named) in &disturbed {
+                        *state.disturbed_shoots.entry(shoot.clone()).or_default() |= was_named;
+                    }
+                })?;
+                folder.library.watches.regrouped.raise();
+                Ok(Some(next))
             })
             .await?;
         recorded.iter().for_each(|next| self.settling.0.retain(|path, _| !next.done.contains(path)));
@@ -291,9 +304,15 @@ fn read_file(
     } else if scan.locks.contains(path) && is_unchanged(&at, seen) {
         return Err(failure(SnapshotError::Unreadable));
     }
-    let examined = examine(copy.as_ref().unwrap_or(&at), path).map(|(content, is_flawed, is_blank)| {
-        Reading { file: item_at(&at, content, seen), is_flawed, is_blank, is_known: false, is_stored: false }
-    });
+    let examined =
+        examine(copy.as_ref().unwrap_or(&at), path).map(|(content, is_flawed, is_blank)| Reading {
+            file: item_at(&at, content, seen),
+            is_flawed,
+            is_blank,
+            is_known: false,
+            is_stored: false,
+            likeness: None,
+        });
     if copy.is_none() && !is_unchanged(&at, seen) {
         return Ok(None);
     }

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use safelight_common::{Content, Failure, blocking, notice};
 use safelight_core::files::{Rank, split};
-use safelight_folders::settling::Reading;
+use safelight_folders::settling::{Likeness, Reading};
 use safelight_folders::snapshot::Snapshot;
 use safelight_folders::tree::{Edits, Path, Tree, apply, files, is_frame, on_disk, parent, path_of};
 use safelight_platform::fs::times::Times;
@@ -16,6 +16,7 @@ use safelight_proto::journal::{FileItem, Item, Presence};
 use super::new_jobs::{NewFile, NewJobs};
 use super::origin::{Label, Neighbour, Origins};
 use super::round::{Round, is_unchanged};
+use super::shared_folders::drive_mark;
 use crate::archive;
 use crate::checkout::folder::Folder;
 use crate::folders::import::stored;
@@ -149,6 +150,14 @@ impl<'a> Round<'a> {
             .await;
         }
         self.label_known(next, &copies, &mut origins).await?;
+        // A photo that was renamed and edited at once is a version of what it was.
+        let gone = HashMap::<_, _>::from_iter(self.scan.gone().map(|(_, file)| (file.hash, file)));
+        for (path, saved_over) in next.to_store.iter().filter(|(path, _)| is_frame(path)) {
+            if let Some(before) = saved_over.and_then(|content| gone.get(&content)) {
+                origins.note_recognised(Neighbour::new(path, before));
+            }
+        }
+        let drive_mark = self.folder.with(drive_mark).await?;
         let mut by_shoot: BTreeMap<String, (Vec<Arrival>, Options)> = BTreeMap::new();
         for (path, saved_over) in &next.to_store {
             let read = self.settling.reading(path);
@@ -162,14 +171,21 @@ impl<'a> Round<'a> {
             options
                 .saved_over
                 .extend(read.zip(*saved_over).map(|(read, before)| ((name.clone(), read.file.hash), before)));
+            if read.is_some_and(|read| matches!(read.likeness, Some(Likeness::Image(_)))) {
+                options.retagged.insert(name.clone());
+            }
             arrivals.push(Arrival { path: path.clone(), source: self.source(path, &name), is_guest });
         }
         for (shoot, (mut arrivals, options)) in by_shoot {
             arrivals.sort_by(|a, b| a.source.name_bytes().cmp(b.source.name_bytes()));
             // One ingest has one file of a name. Another comes in the next round.
             arrivals.dedup_by(|a, b| a.source.name_bytes() == b.source.name_bytes());
-            self.ingest(&shoot, arrivals, Options { no_working_copy: true, are_edits: true, ..options })
-                .await;
+            self.ingest(
+                &shoot,
+                arrivals,
+                Options { no_working_copy: true, are_edits: true, drive_mark, ..options },
+            )
+            .await;
         }
         Ok(true)
     }

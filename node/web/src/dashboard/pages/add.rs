@@ -15,6 +15,7 @@ use safelight_commands::inbox::{Decided, Decision, Inbox};
 use safelight_common::RawPath;
 use safelight_common::units::{counted, moment, rfc3339};
 use safelight_library::cards::CardDoc;
+use safelight_library::ingest::card_jobs::{CardJob, EarlierJob};
 use safelight_library::ingest::options::Options;
 use safelight_library::ingest::{Ingest, Wait};
 use safelight_library::restore::Selection;
@@ -81,6 +82,7 @@ fn plugged_in(page: &Page, card: &CardDoc) -> Markup {
             h2 { (label(card.path.as_path())) }
             small { (files_and_bytes(card.files, card.bytes)) @for camera in &card.cameras { " · " (camera) } }
             (form.hidden("card", &serde_json::json!(card.path).to_string()))
+            (earlier_jobs(form, &card.jobs))
             (options(form, &shoot))
             (working::offer(form, page))
             div.row {
@@ -92,6 +94,27 @@ fn plugged_in(page: &Page, card: &CardDoc) -> Markup {
     html! { section.card { (page.form("/add/card", &content)) } }
 }
 
+/// A field for each job on a card but the last.
+fn earlier_jobs(form: &Form, jobs: &[CardJob]) -> Markup {
+    let Some((last, earlier)) = jobs.split_last() else { return html! {} };
+    let described =
+        |job: &CardJob| format!("{}, {} ({})", job.day, job.hours, counted(job.photos, "photo", "photos"));
+    html! {
+        p {
+            "The new photos on this card were taken hours apart. The latest are from " (described(last)) ". "
+            "To keep earlier ones in a separate shoot, give them a name."
+        }
+        @for job in earlier {
+            (form.hidden("job", &job.until_ms.to_string()))
+            (form.input(&format!("Shoot for {}", described(job)), &job_field(job.until_ms)).optional().of_shoots())
+        }
+    }
+}
+
+fn job_field(until_ms: i64) -> String {
+    format!("shoot-until-{until_ms}")
+}
+
 fn options(form: &Form, shoot: &str) -> Markup {
     html! {
         (form.input("Into the shoot", "shoot").value(shoot).of_shoots())
@@ -101,6 +124,7 @@ fn options(form: &Form, shoot: &str) -> Markup {
                     (form.input("Camera with a wrong clock", "camera").optional())
                     (form.input("Minutes to add", "minutes").kind("number").optional())
                 }
+            (form.checkbox("Leave out photos that are already in another shoot", "only-new", "yes", true))
             (form.checkbox("Read every file twice, for a reader that you doubt", "twice", "yes",false))
         }))
     }
@@ -130,6 +154,7 @@ async fn take_in(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
         None => fields.path("folder")?,
     };
     let mut options = Options {
+        only_new: fields.has("only-new"),
         verify_source: fields.has("twice"),
         client: fields.text("client"),
         photographer: fields.text("photographer"),
@@ -137,6 +162,12 @@ async fn take_in(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
     };
     if let Some(minutes) = fields.optional::<i32>("minutes")? {
         options.clocks.insert(fields.required("camera")?, i64::from(minutes) * 60);
+    }
+    for job in fields.all("job") {
+        let until_ms = job.parse().map_err(|error| wrong("job", error))?;
+        options
+            .earlier_jobs
+            .extend(fields.text(&job_field(until_ms)).map(|shoot| EarlierJob { shoot, until_ms }));
     }
     let shoot = fields.required("shoot")?;
     working::set(&page, &fields).await?;

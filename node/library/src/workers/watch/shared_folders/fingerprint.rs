@@ -56,6 +56,12 @@ impl Fingerprints {
     }
 }
 
+/// A number that is the same on every studio which protects this folder of this drive. `None` for a share, and for a drive without an id.
+pub fn drive_mark(folder: &Folder) -> Result<Option<u64>, Failure> {
+    let names = Fingerprints::of(folder)?;
+    Ok(names.own.filter(|_| !names.is_share))
+}
+
 fn on_drive(place: &Place) -> Option<Hash> {
     let id = place.drive_id.as_ref()?.as_text()?;
     let below = place.top.as_path().strip_prefix(place.drive.as_path()).ok()?;

@@ -20,6 +20,7 @@ use safelight_proto::record::{FolderScan, SharedFolders};
 use safelight_proto::vocabulary::Role;
 use safelight_store::db::backlog::Gap;
 
+pub(super) use self::fingerprint::drive_mark;
 use self::fingerprint::{Fingerprints, match_on_share};
 use crate::checkout::folder::Folder;
 use crate::context::Library;
