@@ -4,6 +4,7 @@
 mod downloads;
 mod plan;
 mod repeated;
+mod surviving;
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

@@ -8,12 +8,12 @@ use crate::support::folders::until_files;
 use crate::support::http::Http;
 use crate::support::moments::{state, until_moment};
 use crate::support::photos::write;
-use crate::support::{Cluster, assert_same, column, eventually, fs, tree, warns};
+use crate::support::{Cluster, assert_same, column, fs, tree};
 use crate::web::client::{Client, send};
 use crate::words;
 
 /// Renames one photo, culls another, and exports.
-fn sort(job: &Path) {
+pub(super) fn sort(job: &Path) {
     write(job, "Output/Web/best.jpg", b"an export");
     for ending in ["NEF", "JPG", "xmp"] {
         fs::rename(job.join(format!("IMG_1.{ending}")), job.join(format!("Ceremony.{ending}")))
@@ -23,7 +23,7 @@ fn sort(job: &Path) {
 }
 
 /// Waits until the laptop knows the `desk` as it is now, and all `files` of the job.
-fn until_known(cluster: &Cluster, desk: &Path, files: u64) {
+pub(super) fn until_known(cluster: &Cluster, desk: &Path, files: u64) {
     until_moment(cluster, "laptop", desk, &state(desk));
     cluster.until("laptop", "it has the shoot", |status| {
         status["verdict"] == "safe" && status["shoots"][0]["files"] == files
@@ -31,7 +31,7 @@ fn until_known(cluster: &Cluster, desk: &Path, files: u64) {
 }
 
 /// Fetches the job, with one file more than the card had, on a second studio. Returns its working folder.
-fn take_along(cluster: &mut Cluster, desk: &Path) -> PathBuf {
+pub(super) fn take_along(cluster: &mut Cluster, desk: &Path) -> PathBuf {
     let road = cluster.place("road");
     recorded(cluster, desk);
     cluster.join_studio("laptop", &["ssd"]);
@@ -213,100 +213,4 @@ fn files_that_are_being_written_are_not_called_missing() {
         assert_eq!(cluster.ask("studio", &words!["working"]).done()["missing"], 0);
     }
     assert_eq!(ingest.finish().done()["working_copy"]["files"], 300);
-}
-
-#[test]
-fn photos_dragged_to_another_job_outlast_the_freeing_and_deletion_of_their_shoot() {
-    let (cluster, work) = studio();
-    recorded(&cluster, &work);
-    let job = fs::read_dir(&work).expect("there").next().expect("the job").expect("listed").path();
-    let other = work.join("Jones");
-    fs::create_dir_all(&other).expect("a folder");
-    for name in ["IMG_3.NEF", "IMG_3.JPG", "IMG_3.xmp"] {
-        fs::rename(job.join(name), other.join(name)).expect("dragged");
-    }
-    recorded(&cluster, &work);
-    let dragged = tree(&other);
-
-    let freed = cluster.ask("studio", &words!["working", "free", "Smith", "--fewer-copies"]).json();
-    assert_eq!(freed["freed"]["files"], 6, "{freed}");
-    assert_same(&dragged, &other);
-    let deleted = cluster.ask("studio", &words!["delete", "Smith", "--with-copies"]);
-    assert!(deleted.err.contains("Jones") && deleted.json()["files"] == 6, "{deleted:#?}");
-    assert_same(&dragged, &other);
-    until_files(&cluster, "Smith", 3);
-    assert_ne!(cluster.ask("studio", &words!["delete", "Smith"]).code, Some(0));
-    until_files(&cluster, "Smith", 3);
-}
-
-#[test]
-fn a_card_that_still_has_the_last_job_names_its_shoot() {
-    let (cluster, _) = studio();
-    let card = cluster.place("card");
-    let ingest = |shoot: &str| cluster.ask("studio", &words!["ingest", card, "--shoot", shoot]).err;
-    assert!(!ingest("Smith").contains("already in"));
-    write(&card, "DCIM/IMG_9.NEF", b"the next client");
-    assert!(ingest("Jones").contains("already in 'Smith'"));
-}
-
-#[test]
-fn work_from_the_road_comes_home_after_the_laptop_was_cleared() {
-    let (mut cluster, desk) = studio();
-    let job = Path::new("Smith");
-    write(&desk.join(job), "notes.txt", b"bring a ladder");
-    let road = take_along(&mut cluster, &desk);
-    write(&road.join(job), "IMG_1.xmp", b"developed on the train");
-    write(&road.join(job), "Final/best.jpg", b"an export");
-    until_moment(&cluster, "studio", &road, &state(&road));
-    let files = tree(&road);
-    for path in files.keys().filter(|path| !path.ends_with("notes.txt")) {
-        fs::remove_file(road.join(path)).expect("cleared");
-    }
-    cluster.until("laptop", "it asks", |status| warns(status, "missing"));
-    cluster.ask("laptop", &words!["working", "forget"]).done();
-    until_moment(&cluster, "studio", &road, &state(&road));
-
-    eventually(|| {
-        cluster.ask("studio", &words!["working", "restore", "Smith"]);
-        (tree(&desk) == files).then_some(()).ok_or_else(|| format!("{:?}", tree(&desk).keys()))
-    });
-}
-
-#[test]
-fn a_job_that_was_cleared_from_the_laptop_comes_with_its_edits_when_it_takes_over() {
-    let (mut cluster, desk) = studio();
-    write(&desk, "Smith/notes.txt", b"bring a ladder");
-    let road = take_along(&mut cluster, &desk);
-    let clear = || {
-        fs::remove_dir_all(road.join("Smith")).expect("cleared");
-        cluster.until("laptop", "it asks", |status| warns(status, "missing"));
-        cluster.ask("laptop", &words!["working", "forget"]).done();
-    };
-    write(&road, "Smith/IMG_1.xmp", b"developed on the train");
-    write(&road, "Smith/Final/best.jpg", b"an export");
-    until_moment(&cluster, "studio", &road, &state(&road));
-    let files = tree(&road);
-    clear();
-    cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
-    assert_same(&files, &road);
-
-    clear();
-    cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
-    assert!(!road.join("Smith").exists(), "what she removes after the takeover stays removed");
-}
-
-#[test]
-fn a_job_that_was_freed_on_the_laptop_comes_with_the_desks_edits_when_it_takes_over() {
-    let (mut cluster, desk) = studio();
-    write(&desk, "Smith/notes.txt", b"bring a ladder");
-    let road = take_along(&mut cluster, &desk);
-    write(&road, "Smith/Final/best.jpg", b"an export");
-    until_known(&cluster, &desk, 11);
-    let mut files = tree(&road);
-    cluster.ask("laptop", &words!["working", "free", "Smith"]).done();
-    write(&desk, "Smith/IMG_1.xmp", b"developed at the desk");
-    until_known(&cluster, &desk, 12);
-    cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
-    files.extend(tree(&desk));
-    assert_same(&files, &road);
 }

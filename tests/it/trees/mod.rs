@@ -9,16 +9,19 @@ use crate::support::camera::shoot;
 use crate::support::{Cluster, fs};
 
 mod catalogs;
+mod changes;
 mod drives;
 #[cfg(target_os = "linux")]
 mod identity;
 mod jobs;
 mod keeping;
+mod merges;
 mod mishaps;
 mod new_work;
 mod outside;
 mod own_writes;
 mod patterns;
+mod regrouping;
 mod renamed;
 #[cfg(target_os = "linux")]
 mod restored;

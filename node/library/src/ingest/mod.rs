@@ -256,7 +256,8 @@ async fn ingest_with(
     mut settings: Settings,
 ) -> Result<Outcome<IngestDoc>, Failure> {
     let is_card = !request.by_listing;
-    request.options.is_card = is_card || settings.is_part_of_card;
+    let is_part_of_card = settings.is_part_of_card;
+    request.options.is_card = is_card || is_part_of_card;
     let _busy = library.engine.scrubs.busy();
     if let Err(refusal) = library.engine.home.take_photos() {
         gaps::refuse(library, &request, settings).await;
@@ -308,7 +309,9 @@ async fn ingest_with(
     let ids = ids_of(&library.engine, &shoot).await?;
     let sources = outcome::sources(request.paths()).await;
     let mut card = outcome::contents(&taken, files, sources, is_card);
-    expect_card(library, &ids, &card, taken.new + taken.known, reporter).await;
+    if !is_part_of_card {
+        expect_card(library, &ids, &card, taken.new + taken.known, reporter).await;
+    }
     let working_copy = match copy {
         Some(Err(failure)) => Some(CopiedDoc::failed(failure)),
         Some(Ok(copy)) => {
