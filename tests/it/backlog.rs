@@ -147,17 +147,20 @@ fn what_the_library_has_lost_comes_in_again_from_folders_and_phones() {
 #[test]
 fn an_edit_that_keeps_size_and_date_is_found_after_a_restart() {
     let (mut cluster, [tether, job]) = studio();
+    let sidecars = [tether.join("t.xmp"), job.join("j.xmp")];
+    sidecars.iter().for_each(|path| fs::write(path, "no stars").expect("rated"));
+    until_tallies(&cluster, [0, 2, 0, 0]);
     cluster.stop("studio");
-    edit_keeping_date(&tether.join("t.jpg"), "5 stars!");
-    edit_keeping_date(&job.join("j.jpg"), "4 stars!");
+    edit_keeping_date(&sidecars[0], "5 stars!");
+    edit_keeping_date(&sidecars[1], "4 stars!");
     cluster.start("studio");
-    until_files(&cluster, "Tether", 2);
-    until_files(&cluster, "Job", 2);
+    until_files(&cluster, "Tether", 3);
+    until_files(&cluster, "Job", 3);
     // Without records, as after an update.
     cluster.ask("studio", &words!["watch", "remove", tether]).done();
-    edit_keeping_date(&tether.join("t.jpg"), "3 stars!");
+    edit_keeping_date(&sidecars[0], "3 stars!");
     cluster.ask("studio", &words!["watch", "add", tether]).done();
-    until_files(&cluster, "Tether", 3);
+    until_files(&cluster, "Tether", 4);
 }
 
 #[test]

@@ -40,13 +40,13 @@ fn a_photo_that_is_moved_or_shared_takes_no_folder_along() {
     fs::rename(work.join("Acme/3.jpg"), work.join("Jones/3.jpg")).expect("moved");
     write(&work, "Brown/logo.png", b"logo.png");
     write(&work, "Brown/a.jpg", b"of the Browns");
-    until_files(&cluster, "Jones", 1);
+    until_files(&cluster, "Jones", 2);
     until_files(&cluster, "Brown", 2);
     // Of that folder the library now has the logo alone, in the other client's shoot.
     cluster.ask("studio", &words!["delete", "Brown"]).done();
     write(&work, "Brown/b.jpg", b"one more");
     until_files(&cluster, "Brown", 1);
-    until_files(&cluster, "Acme", 4);
+    until_files(&cluster, "Acme", 3);
 }
 
 #[test]

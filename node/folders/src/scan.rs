@@ -14,7 +14,7 @@ use crate::disk::{Disk, Found, Stat};
 use crate::exclude::{BY_THE_OWNER, Exclusions, HIDDEN};
 use crate::tree::{
     Edits, Path, Tree, ancestors, file_at, files, has_ending, is_frame, is_leaving, is_tombstone, join,
-    last_name, on_disk, package,
+    last_name, looks_damaged, on_disk, package,
 };
 
 /// Doubts about single saves add up for a day.
@@ -247,6 +247,7 @@ impl Part<'_> {
             count.frames += usize::from(is_frame(path));
             is_open |= file.presence == Presence::Missing
                 || is_leaving(file)
+                || (is_frame(path) && looks_damaged(file))
                 || file.doubt.is_some_and(|doubt| doubt.since_ms.abs_diff(self.scope.now_ms) < DOUBT_MS);
         }
         let replaced = self.replaced_states();

@@ -58,6 +58,9 @@ pub(super) fn page(document: &TakeoverDoc) -> String {
         nothing if nothing.is_empty() => {
             format!("This computer replaces {studio}, which had nothing set up.\n")
         }
+        text if document.working_folder.is_some() => {
+            text + "To restore its folders: safelight takeover --yes\n"
+        }
         text => text,
     }
 }

@@ -35,16 +35,16 @@ fn a_new_client_at_the_path_of_a_job_that_was_renamed_or_removed_gets_a_new_shoo
     let jobs = cluster.place("Jobs");
     protect(&cluster, &jobs);
     fs::rename(jobs.join("Adams"), jobs.join("Clark")).expect("renamed");
-    until_recorded(&cluster, "studio", &jobs, "Clark/3.CR3");
+    until_files(&cluster, "Clark", 3);
     one(&jobs, "Adams/1.CR3", 11, 300_000);
-    until_files(&cluster, "Adams (2)", 1);
+    until_files(&cluster, "Adams", 1);
 
     fs::remove_dir_all(jobs.join("Adams")).expect("removed");
     one(&jobs, "Clark/4.CR3", 4, 300_000);
     until_recorded(&cluster, "studio", &jobs, "Clark/4.CR3");
     one(&jobs, "Adams/1.CR3", 21, 300_000);
-    until_files(&cluster, "Adams (3)", 1);
-    until_files(&cluster, "Adams", 4);
+    until_files(&cluster, "Adams (2)", 1);
+    until_files(&cluster, "Clark", 4);
 }
 
 #[test]
@@ -108,11 +108,14 @@ fn deleting_a_shoot_does_not_take_last_years_card_of_its_name_unasked() {
     }
 }
 
-#[test]
-fn a_renamed_job_that_became_two_shoots_is_not_deleted_as_a_spare() {
+/// The job "Adams", whose shoot is called `shoot`, is renamed to "Clark" and first seen by another studio.
+fn renamed_unseen(shoot: &str) -> (Cluster, std::path::PathBuf) {
     let mut cluster = Cluster::easily_safe();
     let jobs = cluster.place("Jobs");
     protect(&cluster, &jobs);
+    if shoot != "Adams" {
+        cluster.ask("studio", &words!["shoot", "rename", "Adams", shoot]).done();
+    }
     cluster.join_studio("laptop", &["ssd"]);
     cluster.start("laptop");
     // The laptop would keep the job in its shoot if the studio had recorded the new name.
@@ -123,6 +126,23 @@ fn a_renamed_job_that_became_two_shoots_is_not_deleted_as_a_spare() {
     cluster.start("studio");
     until_recorded(&cluster, "studio", &jobs, "Clark/3.CR3");
     until_files(&cluster, "Clark", 3);
+    (cluster, jobs)
+}
+
+#[test]
+fn a_renamed_job_that_another_studio_found_first_is_one_shoot() {
+    let (cluster, _) = renamed_unseen("Adams");
+    cluster.until("studio", "the two are merged", |status| {
+        let names = crate::support::column(&status["shoots"], "name");
+        names.contains(&"Clark".to_owned())
+            && !names.iter().any(|name| name == "Adams" || name == "Clark (2)")
+    });
+    until_files(&cluster, "Clark", 3);
+}
+
+#[test]
+fn a_renamed_job_that_became_two_shoots_is_not_deleted_as_a_spare() {
+    let (cluster, jobs) = renamed_unseen("The wedding");
     // The check goes by the studio's journal, which has to have the laptop's record.
     cluster.until("studio", "it has the laptop's history", |_| {
         cluster.ask("studio", &words!["files", "--folder", jobs, "--from", "laptop"]).json()["files"][2]
@@ -130,7 +150,7 @@ fn a_renamed_job_that_became_two_shoots_is_not_deleted_as_a_spare() {
     });
 
     cluster
-        .ask("studio", &words!["delete", "Adams", "--with-copies"])
+        .ask("studio", &words!["delete", "The wedding", "--with-copies"])
         .refused(&["also backed up as another shoot"]);
     assert!(jobs.join("Clark/1.CR3").exists());
 }

@@ -100,6 +100,22 @@ fn a_surviving_studio_gets_the_same_plan() {
     assert_same(&files, &work);
 }
 
+#[cfg(unix)]
+#[test]
+fn a_studio_that_has_just_lost_its_power_is_given_up() {
+    let mut cluster = Cluster::three_sites();
+    cluster.join_studio("laptop", &["ssd", "usb"]);
+    cluster.start("laptop");
+    cluster.until_online("studio", 4);
+    let (work, _) = work_at_the_studio(&cluster, 20_000);
+    // Its connections stay open.
+    cluster.process("studio").set_frozen(true);
+    fs::remove_dir_all(&work).expect("burnt");
+    confirm(&cluster, "laptop");
+    assert_eq!(state_of(&cluster.status("laptop"), "studio"), "lost");
+    cluster.kill("studio");
+}
+
 #[test]
 fn work_that_only_a_surviving_drive_has_comes_back_with_the_rest() {
     let mut cluster = Cluster::new();

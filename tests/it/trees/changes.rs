@@ -122,3 +122,51 @@ fn a_save_that_only_the_other_studio_saw_on_their_drive_is_no_conflict() {
     fs::rename(top.join(".away"), &jobs).expect("back");
     assert!(!warns(&files_on(&cluster, "laptop", 4), "knew nothing"));
 }
+
+#[test]
+fn photos_that_are_damaged_on_their_way_to_another_folder_do_not_replace_the_good_ones() {
+    let (cluster, work) = studio();
+    let drive = cluster.place("drive");
+    fs::create_dir_all(&drive).expect("a folder");
+    cluster.ask("studio", &words!["watch", "add", drive, "--shoot-per-folder"]).done();
+    recorded(&cluster, &work);
+    let good = tree(&work);
+    let on_the_way = cluster.place("cable");
+    fs::rename(work.join("Smith"), &on_the_way).expect("moved");
+    change_keeping_date(&on_the_way.join("IMG_1.NEF"), |photo| photo[150_000] ^= 2);
+    change_keeping_date(&on_the_way.join("IMG_2.JPG"), |photo| photo.truncate(photo.len() / 2));
+    change_keeping_date(&on_the_way.join("IMG_3.JPG"), |photo| correct_the_hour(photo));
+    let retagged = tree(&on_the_way)[Path::new("IMG_3.JPG")];
+    fs::rename(&on_the_way, drive.join("Smith")).expect("moved");
+
+    cluster.until("studio", "both are named", |status| {
+        not_backed_up(status) == ["IMG_1.NEF"] && warns(status, "IMG_2.JPG")
+    });
+    cluster.ask("studio", &words!["working", "restore", "--folder", drive]).done();
+    cluster
+        .ask("studio", &words!["working", "restore", "--folder", drive, "--only", "Smith/IMG_2.JPG"])
+        .done();
+    let mut now = tree(&drive);
+    now.retain(|path, _| path.starts_with("Smith"));
+    assert_eq!(now.insert("Smith/IMG_3.JPG".into(), good[Path::new("Smith/IMG_3.JPG")]), Some(retagged));
+    assert_eq!(now, good);
+}
+
+#[test]
+fn a_link_has_the_good_version_of_a_photo_that_was_cut_short_or_put_back() {
+    let (cluster, work) = studio();
+    recorded(&cluster, &work);
+    let job = work.join("Smith");
+    let originals = ["IMG_1.JPG", "IMG_2.JPG"].map(|name| fs::read(job.join(name)).expect(name));
+    write(&job, "IMG_1.JPG", &originals[0][..originals[0].len() / 2]);
+    fs::rename(job.join("IMG_2.JPG"), job.join("IMG_2.JPG_original")).expect("kept");
+    write(&job, "IMG_2.JPG", &[&originals[1][..], b"a wrong caption"].concat());
+    recorded(&cluster, &work);
+    fs::rename(job.join("IMG_2.JPG_original"), job.join("IMG_2.JPG")).expect("put back");
+    recorded(&cluster, &work);
+
+    assert!(latest(&cluster, "IMG_2.JPG") == originals[1]);
+    cluster.until("studio", "the cut photo is named", |status| warns(status, "IMG_1.JPG"));
+    let sent = cluster.ask("studio", &words!["send", "Smith", "IMG_1.JPG", "IMG_2.JPG"]).done();
+    assert_eq!(sent["bytes"], originals.concat().len());
+}

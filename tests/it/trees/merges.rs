@@ -122,3 +122,18 @@ fn a_job_that_was_freed_on_the_laptop_comes_with_the_desks_edits_when_it_takes_o
     files.extend(tree(&desk));
     assert_same(&files, &road);
 }
+
+#[test]
+fn a_photo_that_was_dragged_into_another_job_comes_alone() {
+    let (mut cluster, desk) = studio();
+    write(&desk, "Smith/notes.txt", b"bring a ladder");
+    let road = take_along(&mut cluster, &desk);
+    fs::create_dir_all(road.join("Jones")).expect("a folder");
+    for name in ["IMG_3.NEF", "IMG_3.JPG", "IMG_3.xmp"] {
+        fs::rename(road.join("Smith").join(name), road.join("Jones").join(name)).expect("dragged");
+    }
+    crate::support::folders::until_files(&cluster, "Jones", 3);
+    until_moment(&cluster, "studio", &road, &state(&road));
+    assert_eq!(cluster.ask("studio", &words!["working", "restore", "Jones"]).done()["missing"], 0);
+    assert_same(&tree(&road), &desk);
+}

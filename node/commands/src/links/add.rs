@@ -72,7 +72,14 @@ impl Action for LinkAdd {
         // The name is not guessed: a wrong guess would show photos to the wrong person.
         let shoot = title(&shoot_of(&app.engine, self.shoot).await?);
         let album = album::open(&app.library, &shoot).await?;
-        let culled = album.files.iter().filter(|file| file.is_culled && !file.is_earlier).count() as u64;
+        let replaced = BTreeSet::from_iter(
+            album.files.iter().filter(|file| album.stands_in(file)).map(|file| file.file),
+        );
+        let culled = album
+            .files
+            .iter()
+            .filter(|file| file.is_culled && !file.is_earlier && !replaced.contains(&file.file));
+        let culled = culled.count() as u64;
         if culled > 0 {
             reporter.notice(format!(
                 "{} no longer in your folders, and not sent unless named.",
@@ -180,12 +187,16 @@ struct Sending {
 
 /// The files that are asked for, as they are in her folders now. One that was culled has to be named.
 fn choose(album: &Album, asked: &[String], cover: Option<&str>) -> Result<Sending, LinkError> {
-    let latest = || album.files.iter().filter(|file| file.is_current());
+    let latest = || album.files.iter().filter(|file| file.is_current() || album.stands_in(file));
     let (all, mut chosen) = (["*".to_owned()], BTreeMap::new());
     for text in BTreeSet::from_iter(if asked.is_empty() { &all[..] } else { asked }) {
         let meant: Vec<&AlbumFile> = match album.file(text) {
             _ if asked.is_empty() => latest().collect(),
-            Some(file) if !file.is_earlier => vec![file],
+            Some(file) if !file.is_earlier => {
+                let stand_in =
+                    || album.files.iter().find(|other| other.file == file.file && album.stands_in(other));
+                vec![file.is_culled.then(stand_in).flatten().unwrap_or(file)]
+            }
             _ => {
                 let mut pattern = Pattern::new(text, false);
                 let today = Vec::from_iter(
@@ -223,8 +234,11 @@ fn names_today(files: &[&AlbumFile]) -> BTreeMap<String, String> {
     files
         .iter()
         .for_each(|file| by_name.entry(file.today.as_ref().unwrap_or(&file.name)).or_default().push(file));
-    let rivals: BTreeSet<_> =
-        files.iter().filter(|file| file.name != file.file_name).map(|file| file.file).collect();
+    let rivals: BTreeSet<_> = files
+        .iter()
+        .filter(|file| file.name != file.file_name && !file.is_earlier)
+        .map(|file| file.file)
+        .collect();
     by_name.retain(|_, files| files.len() == 1 && !rivals.contains(&files[0].file));
     by_name.into_iter().map(|(name, files)| (files[0].file.to_string(), name.clone())).collect()
 }

@@ -249,7 +249,7 @@ async fn measured(library: &Arc<Library>, link: &Link) -> Result<Link, Failure> 
     Ok(Link {
         shoot,
         size,
-        outdated: sent.files().filter(|file| file.is_earlier).count() as u64,
+        outdated: sent.files().filter(|file| sent.is_outdated(file)).count() as u64,
         ..link.clone()
     })
 }

@@ -113,10 +113,15 @@ impl Sent {
         self.numbers.iter().map(|at| &self.album.files[*at])
     }
 
+    /// Whether a later version has taken the place of `file`, in her folders, too.
+    pub fn is_outdated(&self, file: &AlbumFile) -> bool {
+        file.is_earlier && !self.album.stands_in(file)
+    }
+
     /// The same files in their latest versions.
     pub fn latest(&self) -> Vec<SentFile> {
         let latest = |file: &AlbumFile| {
-            sent_file(self.album.file(&file.file_name).filter(|_| file.is_earlier).unwrap_or(file))
+            sent_file(self.album.file(&file.file_name).filter(|_| self.is_outdated(file)).unwrap_or(file))
         };
         self.files().map(latest).chain(self.absent.iter().copied()).collect()
     }

@@ -25,7 +25,7 @@ use serde::{Deserialize, Serialize};
 use self::document::RecoveryDoc;
 use crate::action::Action;
 use crate::app::App;
-use crate::takeover::candidates::Candidates;
+use crate::takeover::candidates::{Candidates, await_silence};
 use crate::takeover::survey::{Answers, Survey};
 
 /// Plans how this computer takes the place of another studio.
@@ -52,6 +52,7 @@ impl Action for RecoveryPlan {
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<RecoveryDoc>, Failure> {
         studio_only(&app.engine, "take over a studio")?;
         worker::await_members(app).await?;
+        await_silence(&app.engine, reporter).await?;
         let answers = self.answers(app).await?;
         let survey = Survey::take(&app.library, &answers).await?;
         if self.confirm {

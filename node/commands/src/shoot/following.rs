@@ -14,6 +14,7 @@ use safelight_library::ingest::shoot_name;
 use safelight_library::layout::{Members, names};
 use safelight_library::listing::{Listing, shown};
 use safelight_library::shoots::{ShootView, list_shoots, shoot_called, shoot_named, title};
+use safelight_proto::id::Hash;
 
 use super::{Move, Part, ShootMove};
 use crate::app::App;
@@ -110,18 +111,43 @@ async fn carry_out(
             && residents.iter().any(|name| names(engine, other).contains(&normal_name(name)))
     };
     let existing = residents.iter().filter_map(|name| shoot_named(&all, name)).chain(&all).find(is_resident);
-    let into = match existing.filter(|_| photos.is_some()) {
-        Some(existing) => title(existing),
+    let (into, how) = match existing.filter(|_| photos.is_some()) {
+        Some(existing) => (title(existing), how),
         None => {
-            let mut free = names_for(&job).filter(|name| shoot_named(&all, name).is_none());
-            let Some(Ok(name)) = free.next().map(|name| shoot_name(&name)) else { return Ok(()) };
-            name
+            let Some((name, is_known)) = name_for(app, &job, shoot, &all).await? else { return Ok(()) };
+            (name, if is_known && photos.is_none() { Move::Merge } else { how })
         }
     };
     let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
     let request = ShootMove { shoot: title(shoot), into: into.clone(), how };
     request.move_files(app, photos, &reporter).await?;
     note_new_shoot(app, folder, job, former, into).await
+}
+
+/// The first name for `job` that is free, or whose shoot is the same job; and which of the two. Another studio may have found the
+/// job under its new name first.
+async fn name_for(
+    app: &App,
+    job: &[u8],
+    shoot: &ShootView,
+    all: &[ShootView],
+) -> Result<Option<(String, bool)>, Failure> {
+    let own = photos_of(app, shoot).await?;
+    for name in names_for(job) {
+        let Some(other) = shoot_named(all, &name) else {
+            return Ok(shoot_name(&name).ok().map(|name| (name, false)));
+        };
+        let theirs = photos_of(app, other).await?;
+        if other.ids != shoot.ids && 2 * own.intersection(&theirs).count() > own.len().max(theirs.len()) {
+            return Ok(Some((title(other), true)));
+        }
+    }
+    Ok(None)
+}
+
+async fn photos_of(app: &App, shoot: &ShootView) -> Result<BTreeSet<Hash>, Failure> {
+    let listing = Listing::of(&app.engine, shoot, Vec::new()).await?;
+    Ok(listing.files(shown(shoot)).filter(|file| is_frame(file.path)).map(|file| file.entry().hash).collect())
 }
 
 async fn note_new_shoot(

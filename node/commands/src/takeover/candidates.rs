@@ -2,17 +2,24 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
-use safelight_common::{Failure, blocking};
+use safelight_common::{Failure, Progress, Reporter, blocking};
+use safelight_core::node::Node;
 use safelight_core::recovery::{Computer, Predecessor, find_predecessor};
 use safelight_engine::Engine;
+use safelight_engine::workers::drives::is_answering;
 use safelight_folders::history::History;
 use safelight_platform::device::mounted;
 use safelight_proto::id::NodeId;
 use safelight_proto::journal::Subject;
+use safelight_proto::vocabulary::Role;
 
 use super::folders::FormerFolder;
 use super::{TakeoverError, predecessors, setup_of};
+
+/// Longer than a connection outlives its other end.
+const SILENCE_TIMEOUT: Duration = Duration::from_secs(75);
 
 /// The other computers, and the folders in each studio's latest set-up.
 pub(crate) struct Candidates {
@@ -89,4 +96,28 @@ impl Candidates {
             },
         }
     }
+}
+
+/// Waits until the studios that are connected but do not answer count as silent. A connection outlives its computer by up to a
+/// minute, and meanwhile a burnt studio would pass for one that the owner is moving from.
+pub(crate) async fn await_silence(engine: &Arc<Engine>, reporter: &Reporter) -> Result<(), Failure> {
+    let connected = |node: &Node| {
+        let studios = node.manifest().members().iter().filter(|(_, member)| member.role == Role::Studio);
+        Vec::from_iter(studios.map(|(id, _)| *id).filter(|id| *id != node.id() && node.is_near(id)))
+    };
+    let deadline = Instant::now() + SILENCE_TIMEOUT;
+    for studio in engine.core.ask(connected).await? {
+        while !is_answering(engine, studio).await
+            && engine.core.ask(move |node| node.is_near(&studio)).await?
+            && Instant::now() < deadline
+            && !reporter.is_cancelled()
+        {
+            reporter.progress(Progress {
+                phase: "checking which computers answer".into(),
+                ..Progress::default()
+            });
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+    }
+    Ok(())
 }

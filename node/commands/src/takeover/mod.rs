@@ -151,6 +151,7 @@ impl Action for Takeover {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<TakeoverDoc>, Failure> {
         studio_only(&app.engine, "take over a studio")?;
+        candidates::await_silence(&app.engine, reporter).await?;
         let done =
             self.run(Heir { library: &app.library, people: &app.people, notifier: &app.notifier }).await?;
         apply_settings(&app.engine).await;

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_core::files::split;
 use safelight_proto::journal::{FileItem, Item, Presence};
 
+use super::folder_moves::FolderMoves;
 use super::{ById, Draft, Record, awaited, by_id, kin, live};
 use crate::lineage::includes;
 use crate::names::beside;
@@ -15,11 +16,13 @@ use crate::tree::{
 pub fn add(draft: &mut Draft, theirs: &Tree) {
     let own = &draft.tree;
     let own_ids = by_id(files(own));
-    let stems = stems_here(own, &own_ids, theirs);
+    let folders = moved_here(own, &own_ids, theirs);
+    let stems = stems_here(own, &own_ids, theirs, &folders);
     let mut edits = Edits::new();
     for (path, file) in live(theirs).filter(|(path, _)| package(path).is_none()) {
         let (stem, ending) = split(path);
-        let path = stems.get(stem).map_or(path.clone(), |here| [here, ending].concat());
+        let by_photo = stems.get(stem).map(|here| [here, ending].concat());
+        let path = by_photo.or_else(|| folders.follow(&file.shoot, path)).unwrap_or_else(|| path.clone());
         let kin = kin(&own_ids, file);
         if kin.iter().any(|(_, mine)| includes(mine, file))
             || file_at(own, &path).is_some_and(|here| here.hash == file.hash)
@@ -71,11 +74,25 @@ fn add_other_items(tree: &mut Tree, theirs: &Tree) {
     }
 }
 
-/// The stems here of those of their photos that cannot have their own, so that no sidecar comes to lie beside a wrong photo.
-fn stems_here<'a>(own: &Tree, own_ids: &ById<'_>, theirs: &'a Tree) -> BTreeMap<&'a [u8], Path> {
+/// The folders of theirs that have other paths here. Their new files belong there.
+fn moved_here<'a>(own: &'a Tree, own_ids: &ById<'a>, theirs: &'a Tree) -> FolderMoves<'a> {
+    let known = live(theirs).filter_map(|(path, file)| {
+        let (here, _) = kin(own_ids, file).iter().find(|(key, _)| !is_tombstone(key))?;
+        Some((file.shoot.as_str(), path, *here))
+    });
+    FolderMoves::new(known, live(theirs).map(|(path, _)| path), live(own).map(|(path, _)| path))
+}
+
+/// The stems here of their photos, so that no sidecar comes to lie beside a wrong one.
+fn stems_here<'a>(
+    own: &Tree,
+    own_ids: &ById<'_>,
+    theirs: &'a Tree,
+    folders: &FolderMoves<'a>,
+) -> BTreeMap<&'a [u8], Path> {
     let is_photo = |path: &Path| !is_tombstone(path) && is_frame(path) && package(path).is_none();
     let own_stems = BTreeSet::from_iter(own.keys().filter(|path| is_photo(path)).map(|path| split(path).0));
-    let mut photos: BTreeMap<&[u8], Vec<Record<'_>>> = BTreeMap::new();
+    let mut photos: BTreeMap<&[u8], Vec<Record<'a>>> = BTreeMap::new();
     for record in files(theirs).filter(|(path, _)| is_photo(path)) {
         photos.entry(split(record.0).0).or_default().push(record);
     }
@@ -83,21 +100,23 @@ fn stems_here<'a>(own: &Tree, own_ids: &ById<'_>, theirs: &'a Tree) -> BTreeMap<
     for (stem, group) in &photos {
         let copies = group.iter().flat_map(|(_, photo)| kin(own_ids, photo)).map(|(path, _)| *path);
         let here = Vec::from_iter(copies.clone().filter(|path| is_photo(path)).map(|path| split(path).0));
-        let is_in_place =
-            |(path, photo): &Record<'_>| file_at(own, path).is_some_and(|mine| mine.hash == photo.hash);
-        if here.contains(stem) || group.iter().any(is_in_place) {
+        if let Some(known) = here.iter().find(|known| *known == stem).or(here.first()) {
+            stems.insert(*stem, known.to_vec());
             continue;
         }
+        let usual = folders.follow(&group[0].1.shoot, stem).unwrap_or_else(|| stem.to_vec());
+        let namesakes = group
+            .iter()
+            .filter_map(|(path, photo)| Some((own.get(&[&usual, split(path).1].concat())?, photo)));
+        let is_in_place =
+            namesakes.clone().any(|(mine, photo)| mine.file().is_some_and(|mine| mine.hash == photo.hash));
         // It was culled here, or another photo has its name.
-        let is_displaced = copies.count() > 0 || group.iter().any(|(path, _)| own.contains_key(*path));
-        if let Some(moved) = here.first() {
-            stems.insert(*stem, moved.to_vec());
-        } else if is_displaced {
-            let is_free =
-                |other: &[u8]| !own_stems.contains(other) && (other == *stem || !photos.contains_key(other));
-            let free = beside(&[stem, &b".x"[..]].concat(), |path| is_free(split(path).0));
-            stems.insert(*stem, split(&free).0.to_vec());
-        }
+        let is_displaced = !is_in_place && (copies.count() > 0 || namesakes.count() > 0);
+        let is_free = |other: &[u8]| {
+            !is_displaced || (!own_stems.contains(other) && (other == usual || !photos.contains_key(other)))
+        };
+        let free = beside(&[&usual[..], b".x"].concat(), |path| is_free(&path[..path.len() - b".x".len()]));
+        stems.insert(*stem, free[..free.len() - b".x".len()].to_vec());
     }
     stems
 }

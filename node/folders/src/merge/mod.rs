@@ -5,6 +5,7 @@
 //! A merge changes only records. What is to come is *missing*, what is to go is *leaving*, and a restore then does both.
 
 mod additions;
+mod folder_moves;
 mod packages;
 mod put_away;
 mod sorting;
@@ -43,10 +44,12 @@ pub fn take_over(own: Side<'_>, theirs: Side<'_>) -> Edits {
 }
 
 /// Only follows the renames and culls of `others`. For a fetch, which gets new contents from [`crate::wanted::follow`].
-pub fn sort_like(own: Side<'_>, others: &[Side<'_>]) -> Edits {
+///
+/// The `others` show only one job. Records that are not `of_job` stay where they are.
+pub fn sort_like(own: Side<'_>, others: &[Side<'_>], of_job: &dyn Fn(&FileItem) -> bool) -> Edits {
     let mut draft = Draft::new(own.tree);
     for theirs in others {
-        sorting::follow(&mut draft, own.timeline, *theirs);
+        sorting::follow(&mut draft, own.timeline, *theirs, of_job);
     }
     draft.into_edits(own.tree)
 }
@@ -90,7 +93,7 @@ impl Draft {
     }
 
     fn inherit(mut self, own: Side<'_>, theirs: Side<'_>) -> Edits {
-        sorting::follow(&mut self, own.timeline, theirs);
+        sorting::follow(&mut self, own.timeline, theirs, &|_| true);
         packages::add(&mut self, theirs.tree);
         additions::add(&mut self, theirs.tree);
         self.into_edits(own.tree)

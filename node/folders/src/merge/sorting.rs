@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_core::files::Rank;
 use safelight_proto::journal::{FileItem, Item};
 
+use super::folder_moves::FolderMoves;
 use super::timeline::whole;
 use super::{ById, Draft, Record, Side, Timeline, awaited, by_id, kin, live, removed};
-use crate::lineage::includes;
+use crate::lineage::{id, includes};
 use crate::tree::{
     Path, Tree, ancestors, apply, file_at, group, is_frame, join, last_name, package, parent, tombstone,
 };
@@ -17,15 +18,29 @@ type Moves = BTreeMap<Path, Path>;
 /// The records of each photo or package, by [`group`].
 type Groups<'a> = BTreeMap<&'a [u8], Vec<Record<'a>>>;
 
-pub fn follow(draft: &mut Draft, timeline: &Timeline, theirs: Side<'_>) {
+pub fn follow(
+    draft: &mut Draft,
+    timeline: &Timeline,
+    theirs: Side<'_>,
+    may_move: &dyn Fn(&FileItem) -> bool,
+) {
     let own = Side { tree: &draft.tree, timeline };
-    let sorter = Sorter::new(own, theirs);
+    let sorter = Sorter::new(own, theirs, may_move);
     let culled = sorter.culled();
     let moves = sorter.moves(&culled);
 
     for path in &culled {
         let removal = draft.take(path).map(|file| tombstone(path, &file));
         apply(&mut draft.tree, removal);
+    }
+    for (from, to) in &moves {
+        // A photo that was dragged into another job has that job's shoot there.
+        if let (Some(Item::File(file)), Some(there)) = (draft.tree.get_mut(from), file_at(theirs.tree, to))
+            && id(file) == id(there)
+        {
+            file.shoot.clone_from(&there.shoot);
+            file.is_guest = there.is_guest;
+        }
     }
     let moved = Vec::from_iter(moves.iter().filter_map(|(from, to)| Some((to, draft.take(from)?))));
     for (to, mut file) in moved {
@@ -62,9 +77,9 @@ struct Sorter<'a> {
 }
 
 impl<'a> Sorter<'a> {
-    fn new(own: Side<'a>, theirs: Side<'a>) -> Self {
+    fn new(own: Side<'a>, theirs: Side<'a>, may_move: &dyn Fn(&FileItem) -> bool) -> Self {
         let mut groups = Groups::new();
-        for record in live(own.tree) {
+        for record in live(own.tree).filter(|(_, file)| may_move(file)) {
             groups.entry(group(record.0)).or_default().push(record);
         }
         groups.retain(|_, members| {
@@ -84,9 +99,20 @@ impl<'a> Sorter<'a> {
         let is_culled = |(path, file): &Record<'a>| {
             package(path).is_none() && kin(&self.their_ids, file).is_empty() && has_seen(&rejects, *file)
         };
-        let known =
-            self.groups.values().filter(|members| members.iter().all(|one| is_kept(one) || is_culled(one)));
-        known.flatten().filter(|one| !is_kept(one)).map(|(path, _)| (*path).clone()).collect()
+        let mut culled = BTreeSet::new();
+        for members in
+            self.groups.values().filter(|members| members.iter().all(|one| is_kept(one) || is_culled(one)))
+        {
+            let (kept, gone): (Vec<Record<'a>>, Vec<_>) = members.iter().partition(|one| is_kept(one));
+            // A fetch may have brought them this side's edit of a sidecar after they had culled its photo.
+            let timeline = self.theirs.timeline;
+            let saves = kept.iter().filter_map(|(_, file)| timeline.saved_at(file));
+            let last_save = saves.max().filter(|_| !kept.iter().any(|(path, _)| is_frame(path)));
+            let is_unedited =
+                |(_, file): &Record<'a>| last_save.is_none_or(|step| step <= timeline.left_at(file));
+            culled.extend(gone.into_iter().filter(is_unedited).map(|(path, _)| path.clone()));
+        }
+        culled
     }
 
     fn is_in_place_there(&self, path: &[u8], file: &FileItem) -> bool {
@@ -100,12 +126,12 @@ impl<'a> Sorter<'a> {
             targets.extend(self.targets(&staying));
         }
         // Files that only this side has follow their folder.
-        let folders = self.moved_folders(&targets);
+        let known = live(self.own.tree)
+            .filter_map(|(path, file)| Some((file.shoot.as_str(), path, targets.get(path)?)));
+        let paths = |tree: &'a Tree| live(tree).map(|(path, _)| path);
+        let folders = FolderMoves::new(known, paths(self.own.tree), paths(self.theirs.tree));
         for (path, file) in self.groups.values().flatten().filter(|(path, _)| !culled.contains(*path)) {
-            let by_folder = ancestors(whole(path)).find_map(|folder| {
-                Some(join(folders.get(&(file.shoot.as_str(), folder))?, &path[folder.len() + 1..]))
-            });
-            if let Some(to) = by_folder {
+            if let Some(to) = folders.follow(&file.shoot, path) {
                 targets.entry((*path).clone()).or_insert(to);
             }
         }
@@ -153,25 +179,6 @@ impl<'a> Sorter<'a> {
         let is_related = includes(file, their_file) || includes(their_file, file);
         let name = if is_related { merged(last_name) } else { last_name(whole(path)) };
         Some(join(merged(parent), name))
-    }
-
-    /// The folders that the other side has moved as a whole, by shoot.
-    fn moved_folders(&self, targets: &Moves) -> BTreeMap<(&'a str, &'a [u8]), Path> {
-        let in_use = BTreeSet::from_iter(live(self.theirs.tree).flat_map(|(path, _)| ancestors(path)));
-        let mut folders = BTreeMap::new();
-        for (path, file) in live(self.own.tree) {
-            let Some(to) = targets.get(path) else { continue };
-            for (old, new) in ancestors(whole(path)).zip(ancestors(whole(to))) {
-                if old == new || in_use.contains(old) {
-                    break;
-                }
-                folders.entry((file.shoot.as_str(), old)).or_insert_with(|| new.to_vec());
-                if last_name(old) != last_name(new) {
-                    break;
-                }
-            }
-        }
-        folders
     }
 
     /// A group stays where it is if it would come to the path or stem of another that stays.

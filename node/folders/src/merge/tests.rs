@@ -172,3 +172,47 @@ fn two_states_of_a_catalog_are_never_mixed() {
         ]);
     }
 }
+
+#[test]
+fn files_that_one_side_lacks_follow_the_folder_that_most_went_to() {
+    let renamed = [
+        ("J/1.NEF", "K/best/1.NEF"),
+        ("J/1.xmp", "K/best/1.xmp"),
+        ("J/2.NEF", "K/2.NEF"),
+        ("J/3.NEF", "K/3.NEF"),
+    ];
+    let [sorted, extended] = [job().rename(&renamed), job().save(&[("J/Web/a.jpg", 5), ("J/notes.txt", 6)])];
+    let all = [
+        ("K/best/1.NEF", 1),
+        ("K/best/1.xmp", 2),
+        ("K/2.NEF", 3),
+        ("K/3.NEF", 4),
+        ("K/Web/a.jpg", 5),
+        ("K/notes.txt", 6),
+    ];
+    extended.clone().merge(&sorted, inherit).assert_is(&all);
+    sorted.merge(&extended, inherit).assert_is(&all);
+}
+
+#[test]
+fn a_fetch_moves_no_file_of_another_job() {
+    let dragged = job().rename(&[("J/3.NEF", "K/3.NEF")]);
+    let only_its_job = Folder {
+        tree: Tree::from_iter(
+            dragged.tree.get_key_value(&b"K/3.NEF"[..]).map(|(path, item)| (path.clone(), item.clone())),
+        ),
+        ..dragged
+    };
+    let fetched =
+        job().merge(&only_its_job, |own, theirs| sort_like(own, &[theirs], &|file| file.hash.0[0] == 4));
+    fetched.assert_is(&[("J/1.NEF", 1), ("J/1.xmp", 2), ("J/2.NEF", 3), ("K/3.NEF", 4)]);
+}
+
+#[test]
+fn a_photo_stays_if_the_other_side_has_fetched_its_edit_after_culling_it() {
+    let own = job().save(&[("J/1.xmp", 5)]);
+    let theirs = job().remove(&["J/1.NEF", "J/1.xmp"]).merge(&own, inherit);
+    assert!(!is_leaving(own.merge(&theirs, inherit).file("J/1.NEF").unwrap()));
+    let left_its_sidecar = job().remove(&["J/1.NEF"]);
+    assert!(is_leaving(job().merge(&left_its_sidecar, inherit).file("J/1.NEF").unwrap()));
+}

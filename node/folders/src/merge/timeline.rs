@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_core::files::Rank;
+use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Item, Presence};
 
 use super::{live, removed};
@@ -28,6 +29,7 @@ struct Life {
     since: Option<Step>,
     /// Since when it has not been in the folder.
     absent_since: Option<Step>,
+    last_save: Option<(Step, Hash)>,
     /// When it last became a tombstone.
     removed_at: Option<Step>,
 }
@@ -57,6 +59,9 @@ impl Timeline {
             life.removed_at = Some(step);
             return;
         }
+        if life.since.is_none() || life.last_save.is_none_or(|(_, content)| content != file.hash) {
+            life.last_save = Some((step, file.hash));
+        }
         life.since.get_or_insert(step);
         if before.is_none_or(|before| id(before) != id(file)) {
             life.paths.push(key.clone());
@@ -83,7 +88,7 @@ impl Timeline {
     }
 
     /// When a removed file left the folder. One whose removal is not in the history yet has left last.
-    fn left_at(&self, file: &FileItem) -> Step {
+    pub(super) fn left_at(&self, file: &FileItem) -> Step {
         self.lives.get(&id(file)).and_then(|life| life.absent_since).unwrap_or(Step::MAX)
     }
 
@@ -91,6 +96,12 @@ impl Timeline {
     pub(super) fn removed_at(&self, file: &FileItem) -> Step {
         let life = self.lives.get(&id(file)).filter(|life| life.since.is_none());
         life.and_then(|life| life.removed_at).unwrap_or(Step::MAX)
+    }
+
+    /// When a file got its present content, or came back with it.
+    pub(super) fn saved_at(&self, file: &FileItem) -> Option<Step> {
+        let (step, content) = self.lives.get(&id(file))?.last_save?;
+        (content == file.hash).then_some(step)
     }
 
     pub(super) fn written(&self) -> impl Iterator<Item = (&Path, Step)> {

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use safelight_proto::journal::{Presence, Suspicion};
+use safelight_proto::journal::{FileItem, Presence, Suspicion};
 
 use super::Next;
 use super::damage::has_rotted;
 use crate::disk::Found;
 use crate::settling::Reading;
-use crate::tree::{Path, on_disk, package};
+use crate::tree::{Path, on_disk, package, path_of};
 
 impl<'a> Next<'a> {
     /// The changed paths that can be recorded now. Notes the files that have to be stored or held.
@@ -100,10 +100,28 @@ impl<'a> Next<'a> {
             && (mishap.is_some() || record.is_some_and(|file| file.presence == Presence::Missing));
         let is_same = before.is_some_and(|file| file.hash == now.file.hash)
             || (now.is_known && record.is_some_and(|file| file.hash == now.file.hash));
-        let is_kept = now.is_stored || ((is_same || is_old_copy) && !self.cx.lost.contains(&now.file.hash));
+        let undone = self.undone_version(path);
+        let is_kept = now.is_stored
+            || ((is_same || is_old_copy) && undone.is_none() && !self.cx.lost.contains(&now.file.hash));
         if !is_kept {
-            self.result.to_store.push((path.clone(), before.map(|file| file.hash)));
+            self.result.to_store.push((path.clone(), undone.or(before).map(|file| file.hash)));
         }
         is_kept
+    }
+
+    /// The other version of the same file of a shoot whose place a moved file has taken, as when the owner puts `1.JPG_original`
+    /// back. The moved file is stored again, and so becomes the latest.
+    fn undone_version(&self, path: &Path) -> Option<&'a FileItem> {
+        let (_, moved) = self.moves.from.get(&path[..]).filter(|_| !self.moves.left.contains(&path[..]))?;
+        let at_path =
+            self.scan.recorded.range(path.clone()..).take_while(|(key, _)| path_of(key) == &path[..]);
+        let mut former = at_path.filter_map(|(_, item)| {
+            item.file().filter(|file| matches!(file.presence, Presence::There | Presence::Removed))
+        });
+        former.find(|file| {
+            file.hash != moved.hash
+                && !file.name.is_empty()
+                && (&file.shoot, &file.name) == (&moved.shoot, &moved.name)
+        })
     }
 }

@@ -57,6 +57,15 @@ pub struct AlbumFile {
     pub(crate) thumbnail: Option<(RollId, u64)>,
 }
 
+impl Album {
+    /// Whether `file` is an earlier version that her folders have in place of the latest, because that is damaged or was undone.
+    pub fn stands_in(&self, file: &AlbumFile) -> bool {
+        file.is_earlier
+            && file.today.is_some()
+            && self.file(&file.file_name).is_some_and(|latest| latest.is_culled)
+    }
+}
+
 impl AlbumFile {
     /// Whether it belongs to the shoot as that is now.
     pub fn is_current(&self) -> bool {

@@ -52,7 +52,7 @@ pub fn await_sorting(folder: &Folder, members: &Members) -> Result<(), Failure> 
     // Files of other jobs may be in the way, so the merge is repeated until it has seen every folder that it changes.
     let mut seen = BTreeSet::new();
     loop {
-        let edits = sort_like(Side { tree: &own, timeline }, &others);
+        let edits = sort_like(Side { tree: &own, timeline }, &others, &|file| members.has(file));
         let unseen = Vec::from_iter(
             edits.keys().map(|key| parent(key).to_vec()).filter(|within| seen.insert(within.clone())),
         );

@@ -19,7 +19,7 @@ pub type Merge = fn(Side<'_>, Side<'_>) -> Edits;
 
 /// What a fetch does before it brings new contents.
 pub fn sort(own: Side<'_>, theirs: Side<'_>) -> Edits {
-    sort_like(own, &[theirs])
+    sort_like(own, &[theirs], &|_| true)
 }
 
 impl Studio {

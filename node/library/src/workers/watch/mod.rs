@@ -3,6 +3,7 @@
 //! Each has a task of its own, so that a share that hangs holds up no other.
 
 mod account;
+mod bad_copies;
 mod cards;
 mod catalogs;
 pub(super) mod departed;

@@ -52,6 +52,10 @@ impl Neighbour {
         }
     }
 
+    pub fn hash(&self) -> Hash {
+        self.content.hash
+    }
+
     /// The folders whose new files join this file's shoot.
     fn speaks_for(&self) -> impl Iterator<Item = &[u8]> {
         let named = ancestors(&self.path).find(|folder| is_named_after(folder, &self.shoot));

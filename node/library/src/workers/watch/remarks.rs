@@ -4,12 +4,13 @@ use std::path::{Path, PathBuf};
 
 use safelight_common::clutter::{SET_ASIDE, is_clutter};
 use safelight_common::notice::public;
-use safelight_common::units::plain;
+use safelight_common::units::{plain, quoted, sample};
 use safelight_common::{Notice, Step, blocking, notice, wall_millis};
 use safelight_folders::scan::Scan;
-use safelight_folders::tree::is_missing;
+use safelight_folders::tree::{files, is_frame, is_missing, looks_damaged};
 
 use super::watcher::Watcher;
+use crate::checkout::account::text;
 use crate::checkout::drive::Drive;
 use crate::checkout::folder::Folder;
 use crate::listing::as_of::AsOf;
@@ -36,7 +37,28 @@ impl Watcher {
         .await;
         let mounts = scan.closed.iter().filter(|(_, why)| why.is_none());
         let notes = mounts.map(|(path, _)| unmounted(&drive.at(path))).chain(others.into_iter().flatten());
-        notes.collect()
+        notes.chain(self.damaged_saves(scan).await).collect()
+    }
+
+    /// Where originals count as a copy, the verdict tells of these.
+    async fn damaged_saves(&self, scan: &Scan) -> Option<Notice> {
+        let damaged = files(&scan.recorded).filter(|(path, file)| is_frame(path) && looks_damaged(file));
+        let paths = Vec::from_iter(damaged.map(|(path, _)| text(path)));
+        let first = paths.first()?;
+        let counts_originals =
+            self.folder.library.engine.core.ask(|node| node.manifest().rule(None).originals);
+        let folder = quoted(&self.folder.path);
+        (!counts_originals.await.unwrap_or(false)).then(|| {
+            notice!(
+                "photo-looks-damaged",
+                "The last save of {} in {} looks damaged. Your backup also has the version before. If the photo does not open, bring \
+                 that back: `{}`. If it is fine: `{}`",
+                sample(&paths),
+                &self.folder.path,
+                Step::RefillFile { path: folder.clone(), file: safelight_core::shown::quoted(first) },
+                Step::ForgetInFolder { path: folder }
+            )
+        })
     }
 }
 

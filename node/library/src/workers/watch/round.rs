@@ -325,7 +325,7 @@ pub fn is_unchanged(path: &std::path::Path, seen: Stat) -> bool {
 }
 
 /// The content of a file, whether it is flawed, and whether it is blank. Blocks.
-fn examine(path: &std::path::Path, name: &[u8]) -> io::Result<(Content, bool, bool)> {
+pub(super) fn examine(path: &std::path::Path, name: &[u8]) -> io::Result<(Content, bool, bool)> {
     let (file, mut bytes, mut hasher) = (open_without_waiting(path)?, Vec::new(), blake3::Hasher::new());
     (&file).take(SEGMENT as u64).read_to_end(&mut bytes)?;
     let (head, mut finder) = (Entry::head_of(&bytes), FlawFinder::new(&bytes));

@@ -176,7 +176,22 @@ impl<'a> Round<'a> {
             }
             arrivals.push(Arrival { path: path.clone(), source: self.source(path, &name), is_guest });
         }
+        let here = HashSet::from_iter(
+            neighbours.iter().filter(|file| file.presence != Presence::Removed).map(Neighbour::hash),
+        );
+        let is_accepted = self.folder.shared.is_trusted.load(Ordering::Relaxed);
         for (shoot, (mut arrivals, options)) in by_shoot {
+            let is_new_photo = |file: &&Arrival| {
+                let is_new = !options.parents.contains_key(file.source.name_bytes())
+                    && self.known(&file.path).is_none();
+                is_new && is_frame(&file.path) && !is_accepted
+            };
+            let new = arrivals.iter().filter(is_new_photo).map(|file| file.path.clone()).collect();
+            let postponed = self.record_originals(&shoot, new, &here).await?;
+            arrivals.retain(|file| !postponed.contains(&file.path));
+            if arrivals.is_empty() {
+                continue;
+            }
             arrivals.sort_by(|a, b| a.source.name_bytes().cmp(b.source.name_bytes()));
             // One ingest has one file of a name. Another comes in the next round.
             arrivals.dedup_by(|a, b| a.source.name_bytes() == b.source.name_bytes());
