@@ -38,7 +38,7 @@ pub struct Reading {
 /// A recorded photo, by its content, of which a new content is an edit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Likeness {
-    /// It is gone, and the new one has its camera, capture time and size.
+    /// They have the same camera, capture time and size in pixels.
     Capture(Hash),
     /// Their image data is the same, byte for byte.
     Image(Hash),

@@ -41,10 +41,16 @@ pub fn takeover(
         .is_none_or(|failure| ["no-set-up", "which-studio"].contains(&failure.code.as_str()));
     let agreed =
         if has_plan && (yes || global.asks()) { recovery_plan::agree(global, studio, yes)? } else { None };
-    let Some(waiting) = agreed else { return Ok(Shown::new(taken?, page)) };
+    let Some(waiting) = agreed else { return Ok(Shown::new(taken?, page_without_plan)) };
     let mut outcome = taken.unwrap_or_else(|_| Outcome::done(serde_json::json!({})));
     recovery_plan::add_outcome(&mut outcome, global.perform(waiting.into())?);
     Ok(Shown::new(outcome, |done: &WithPlan| recovery_plan::page(&done.plan, false)))
+}
+
+fn page_without_plan(document: &TakeoverDoc) -> String {
+    let has_more_text = !document.taken.is_empty() || !document.to_do.is_empty();
+    let has_folder = document.working_folder.is_some() && has_more_text;
+    page(document) + if has_folder { "To restore its folders: safelight takeover --yes\n" } else { "" }
 }
 
 pub(super) fn page(document: &TakeoverDoc) -> String {
@@ -57,9 +63,6 @@ pub(super) fn page(document: &TakeoverDoc) -> String {
         }
         nothing if nothing.is_empty() => {
             format!("This computer replaces {studio}, which had nothing set up.\n")
-        }
-        text if document.working_folder.is_some() => {
-            text + "To restore its folders: safelight takeover --yes\n"
         }
         text => text,
     }

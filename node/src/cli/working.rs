@@ -101,8 +101,9 @@ fn went_back(changes: &ChangesDoc) -> String {
     let [added, replaced, removed, aside] =
         [&changes.added, &changes.replaced, &changes.removed, &changes.set_aside]
             .map(|list| counted(list.len() as u64, "file", "files"));
+    let heading = if changes.moment.is_some() { "Going back" } else { "In the folder" };
     let mut text = format!(
-        "Going back: {added} added, {replaced} replaced, {removed} taken out. The library keeps what was there.\n"
+        "{heading}: {added} added, {replaced} replaced, {removed} taken out. The library keeps what was there.\n"
     );
     text.extend(changes.set_aside.first().map(|_| {
         format!("Moved to {SET_ASIDE} in the folder, since the library does not have them: {aside}.\n")

@@ -125,7 +125,6 @@ fn renamed_unseen(shoot: &str) -> (Cluster, std::path::PathBuf) {
     until_recorded(&cluster, "laptop", &jobs, "Clark/3.CR3");
     cluster.start("studio");
     until_recorded(&cluster, "studio", &jobs, "Clark/3.CR3");
-    until_files(&cluster, "Clark", 3);
     (cluster, jobs)
 }
 
@@ -137,12 +136,13 @@ fn a_renamed_job_that_another_studio_found_first_is_one_shoot() {
         names.contains(&"Clark".to_owned())
             && !names.iter().any(|name| name == "Adams" || name == "Clark (2)")
     });
-    until_files(&cluster, "Clark", 3);
+    assert_eq!(cluster.ask("studio", &words!["send", "Clark"]).done()["files"], 3);
 }
 
 #[test]
 fn a_renamed_job_that_became_two_shoots_is_not_deleted_as_a_spare() {
     let (cluster, jobs) = renamed_unseen("The wedding");
+    until_files(&cluster, "Clark", 3);
     // The check goes by the studio's journal, which has to have the laptop's record.
     cluster.until("studio", "it has the laptop's history", |_| {
         cluster.ask("studio", &words!["files", "--folder", jobs, "--from", "laptop"]).json()["files"][2]

@@ -148,8 +148,8 @@ fn a_drive_that_turns_up_after_a_takeover_brings_its_work_into_the_folder() {
     let others = ["laptop", "friend", "cloud"];
     others.into_iter().for_each(|node| cluster.stop(node));
     one(&work, "Clark/E.CR3", 8, 20_000);
-    let files = tree(&work);
     fs::rename(work.join("Baker"), work.join("Baker wedding")).expect("renamed");
+    let files = tree(&work);
     recorded(&cluster, &work);
     cluster.stop("studio");
     let drives = ["ssd", "hdd"].map(|media| (cluster.volume("studio", media), cluster.place(media)));
@@ -165,7 +165,7 @@ fn a_drive_that_turns_up_after_a_takeover_brings_its_work_into_the_folder() {
     cluster.until("laptop", "it has seen the work", |status| status["not_backed_up"]["files"] != 0);
     cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
     assert_same(&files, &work);
-    assert!(!work.join("Baker wedding").exists(), "a job that is back gets no empty twin");
+    assert!(!work.join("Baker").exists(), "a job that is renamed leaves no empty twin");
 }
 
 #[test]

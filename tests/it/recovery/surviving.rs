@@ -5,9 +5,12 @@ use safelight_platform::fs::file::open_to_change_metadata;
 use super::{recover_words, work_at_the_studio};
 use crate::lines::until_all_safe;
 use crate::reused::recorded;
+use crate::support::camera::jpeg;
 use crate::support::folders::not_backed_up;
 use crate::support::photos::write;
-use crate::support::{Cluster, eventually, fs, tree};
+use crate::support::{Cluster, assert_same, eventually, fs, tree, warns};
+use crate::trees::Plugged;
+use crate::words;
 
 #[test]
 fn a_recovery_replaces_no_suspect_photo_and_mixes_no_catalog() {
@@ -42,4 +45,34 @@ fn a_recovery_replaces_no_suspect_photo_and_mixes_no_catalog() {
     let mut now = tree(&work);
     now.retain(|path, _| !path.to_string_lossy().contains("(other 2)"));
     assert_eq!(now, as_it_survived);
+}
+
+#[test]
+fn on_a_drive_that_survived_moved_photos_stay_and_damaged_ones_are_mended_or_named() {
+    let mut cluster = Cluster::three_sites();
+    let top = cluster.place("media/T7");
+    let Some(_drive) = Plugged::at(&top, &cluster.place("image"), "ext4") else { return };
+    let jobs = top.join("Jobs");
+    let photo = |at: u8| jpeg("Z8", &format!("2021:11:21 14:3{at}:00"));
+    let cut_short = |path: &str, at| write(&jobs, path, &photo(at)[..photo(at).len() / 2]);
+    for (at, path) in (1..).zip(["Smith/1.JPG", "Smith/2.JPG", "Adams/3.JPG", "Adams/4.JPG"]) {
+        write(&jobs, path, &photo(at));
+    }
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    recorded(&cluster, &jobs);
+    cut_short("Adams/4.JPG", 4);
+    recorded(&cluster, &jobs);
+    until_all_safe(&cluster, "studio");
+    cluster.until("studio", "it names the photo", |status| warns(status, "4.JPG"));
+    until_all_safe(&cluster, "studio");
+    cluster.burn("studio");
+
+    fs::rename(jobs.join("Smith"), jobs.join("Smith John")).expect("renamed");
+    write(&jobs, "Smith/1.JPG", &photo(5));
+    let wanted = tree(&jobs);
+    cut_short("Adams/3.JPG", 3);
+    cluster.ask("new", &recover_words(&cluster, "new", &["--yes"]));
+    cluster.start("new");
+    cluster.until("new", "it still names the photo", |status| warns(status, "4.JPG"));
+    assert_same(&wanted, &jobs);
 }

@@ -195,8 +195,8 @@ fn a_copy_on_another_studio_is_replaced_only_by_what_was_saved_over_it() {
         ("IMG_1.xmp", b"brighter".to_vec()),
         ("IMG_1.NEF", whole),
         ("approved.jpg", export("approved")),
-        ("IMG_1.tif", export("colour")),
-        ("IMG_1 (other 2).tif", export("mono")),
+        ("colour.tif", export("colour")),
+        ("IMG_1.tif", export("mono")),
     ] {
         assert!(fs::read(road.join("Smith").join(name)).expect(name) == wanted, "{name}");
     }

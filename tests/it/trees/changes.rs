@@ -136,11 +136,14 @@ fn photos_that_are_damaged_on_their_way_to_another_folder_do_not_replace_the_goo
     change_keeping_date(&on_the_way.join("IMG_1.NEF"), |photo| photo[150_000] ^= 2);
     change_keeping_date(&on_the_way.join("IMG_2.JPG"), |photo| photo.truncate(photo.len() / 2));
     change_keeping_date(&on_the_way.join("IMG_3.JPG"), |photo| correct_the_hour(photo));
+    let mut plain_copy = fs::read(on_the_way.join("IMG_2.NEF")).expect("readable");
+    plain_copy[150_000] ^= 2;
+    fs::write(on_the_way.join("IMG_2.NEF"), plain_copy).expect("copied with a new date");
     let retagged = tree(&on_the_way)[Path::new("IMG_3.JPG")];
     fs::rename(&on_the_way, drive.join("Smith")).expect("moved");
 
-    cluster.until("studio", "both are named", |status| {
-        not_backed_up(status) == ["IMG_1.NEF"] && warns(status, "IMG_2.JPG")
+    cluster.until("studio", "all three are named", |status| {
+        not_backed_up(status) == ["IMG_1.NEF", "IMG_2.NEF"] && warns(status, "IMG_2.JPG")
     });
     cluster.ask("studio", &words!["working", "restore", "--folder", drive]).done();
     cluster

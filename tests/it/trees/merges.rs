@@ -137,3 +137,27 @@ fn a_photo_that_was_dragged_into_another_job_comes_alone() {
     assert_eq!(cluster.ask("studio", &words!["working", "restore", "Jones"]).done()["missing"], 0);
     assert_same(&tree(&road), &desk);
 }
+
+#[test]
+fn a_catalog_that_is_edited_while_its_job_is_renamed_stays_one_catalog() {
+    let (mut cluster, desk) = studio();
+    write(&desk, "Smith/c.lrcat", b"imported");
+    let road = take_along(&mut cluster, &desk);
+    fs::rename(road.join("Smith"), road.join("Smith done")).expect("renamed");
+    write(&road, "Smith done/c.lrcat", b"rated on the train");
+    write(&road, "Smith done/c.lrcat-data/1.sst", b"a mask");
+    until_moment(&cluster, "studio", &road, &state(&road));
+    crate::support::folders::until_files(&cluster, "Smith", 12);
+    cluster.ask("studio", &words!["working", "restore", "Smith"]).done();
+    assert_same(&tree(&road), &desk);
+
+    fs::rename(desk.join("Smith done"), desk.join("Delivered")).expect("renamed");
+    recorded(&cluster, &desk);
+    write(&road, "Smith done/c.lrcat", b"rated once more");
+    until_moment(&cluster, "studio", &road, &state(&road));
+    crate::support::folders::until_files(&cluster, "Smith", 13);
+    cluster.ask("studio", &words!["working", "restore", "Smith"]).done();
+    until_moment(&cluster, "laptop", &desk, &state(&desk));
+    cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
+    assert_same(&tree(&desk), &road);
+}

@@ -43,7 +43,13 @@ impl Worker for ShootsFollowFolders {
                 continue;
             }
             let before = folder.with(Folder::census).await?;
-            follow(&self.0, &folder, &disturbed).await?;
+            match follow(&self.0, &folder, &disturbed).await {
+                // An earlier move waits for other places, which takes days on a trip.
+                Err(failure) if ["still-moving", "in-both"].contains(&failure.code.as_str()) => {
+                    return Ok(Next::Within(timing().max_pause));
+                }
+                followed => followed?,
+            }
             // If the records have changed meanwhile, more photos may have moved.
             if Arc::ptr_eq(&before, &folder.with(Folder::census).await?) {
                 folder.with(move |folder| forget(folder, &disturbed)).await?;
@@ -71,11 +77,12 @@ async fn follow(app: &Arc<App>, folder: &Folder, disturbed: &BTreeMap<String, bo
     let engine = &app.engine;
     for shoot in list_shoots(engine).await? {
         let own = names(engine, &shoot);
-        let Some(was_named) =
-            disturbed.iter().filter(|(name, _)| own.contains(&normal_name(name))).map(|(_, was)| *was).max()
-        else {
+        if !disturbed.keys().any(|name| own.contains(&normal_name(name))) {
             continue;
-        };
+        }
+        // Records keep the name that the shoot had. One that the owner has given it since stays.
+        let was_named =
+            disturbed.iter().any(|(name, was_named)| *was_named && normal_name(name) == title(&shoot));
         let listing = Listing::of(engine, &shoot, Vec::new()).await?;
         // The shoot of a card has the name that the owner typed, and its folder was named after that.
         let is_from_folder = listing

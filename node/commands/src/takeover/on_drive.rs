@@ -46,7 +46,7 @@ impl OnDrive {
     }
 
     /// Whether the drive at `mount` has its id. Blocks.
-    pub(super) fn is_at(&self, mount: &Path) -> bool {
+    pub(crate) fn is_at(&self, mount: &Path) -> bool {
         self.id.is_some() && self.id == file_system_id(mount)
     }
 }

@@ -6,8 +6,10 @@ use std::sync::Arc;
 use futures::future::join_all;
 use safelight_common::{Exit, Failure, Outcome, RawPath, Reporter, blocking};
 use safelight_engine::settings::list::WORKING_FOLDER;
+use safelight_folders::wanted::accept_moves;
 use safelight_library::checkout::folder::Folder;
 use safelight_library::store::with_store;
+use safelight_proto::id::HistoryId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -63,6 +65,23 @@ pub(super) async fn link_if_successor(app: &App, folder: &Folder) -> Result<(), 
         Some(former) => link(former, folder).await,
         None => Ok(()),
     }
+}
+
+/// If `folder` is on the very drive that the old computer had it on, files that lie at other paths were moved by the owner. Blocks.
+pub(super) fn accept_moves_on_former_drive(folder: &Folder) -> Result<(), Failure> {
+    let store = folder.store();
+    let state = folder.state()?;
+    let Some((place, (history, moment))) = state.place.zip(state.follows) else { return Ok(()) };
+    let has_survived = |former: &FormerFolder| {
+        former.here(store).is_some_and(|here| here == folder.path)
+            && former.on_drive.as_ref().is_some_and(|on_drive| on_drive.is_at(place.drive.as_path()))
+    };
+    if !FormerFolder::all(store).iter().any(has_survived) {
+        return Ok(());
+    }
+    let former = store.tree(HistoryId(history), moment)?;
+    let _alone = folder.lock();
+    folder.record(&accept_moves(&folder.recorded(|_, _| true)?, &former))
 }
 
 /// Adds the files of `former` to a folder that is protected already, as missing.

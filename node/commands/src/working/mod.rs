@@ -301,6 +301,9 @@ impl WorkingRestore {
             folder.with(fill_from_former).await?;
             tell_of_other_studios(folder, reporter).await?;
         }
+        if scope == Scope::NeverHere {
+            folder.with(all_back::accept_moves_on_former_drive).await?;
+        }
         if !self.dry_run {
             await_later_saves(folder, reporter).await?;
         }
@@ -352,10 +355,7 @@ async fn restore_shoot(folder: &Folder, text: &str, reporter: &Reporter) -> Resu
         Err(failed) => return Ok(*failed),
     };
     safelight_library::journal::read_new(engine).await?;
-    // The merge compares the two histories, so this folder's has to be up to date.
-    moments::written(&folder.library).await;
-    let job = members.clone();
-    folder.with(move |folder| await_sorting(folder, &job)).await?;
+    await_sorting(folder, members.clone()).await?;
     let chosen: Chosen = Arc::new(move |_, item| {
         item.file().is_some_and(|file| {
             members.has(file) || (file.presence == Presence::Missing && members.is_named_by(file))

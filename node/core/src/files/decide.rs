@@ -6,8 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_proto::catalog::{Catalog, Counts, Identity};
 
 use super::Clock;
-use super::endings::{Rank, is_among, is_film, is_litter, is_raw, is_recording, split, with_mark};
+use super::endings::{Rank, is_litter, is_raw, is_recording, split, with_mark};
 use super::evidence::{Evidence, NoEvidence};
+use super::sameness::is_version;
 use super::shelf::{Arrival, File, Shelf, UNRECORDED};
 use super::structure::InStructure;
 use super::traits::Traits;
@@ -367,32 +368,6 @@ fn counts_of(file: &File, arrival: &Arrival<'_>, deciding: &Deciding<'_>) -> Cou
         counts.join(&version.counts);
     }
     counts
-}
-
-/// Whether other content under the name of `file` is a version of it. It `belongs` if it came with a photo of that set, or is a sidecar of one.
-fn is_version(file: &File, arrival: &Arrival<'_>, belongs: bool, evidence: &dyn Evidence) -> bool {
-    let (latest, ending) = (file.latest(), split(&file.name).1);
-    let (old, new) = (&latest.traits, &arrival.traits);
-    let is_from = |old: &Traits| match old.source.zip(new.source) {
-        Some((old, new)) => old == new,
-        None => !old.card.is_empty() && old.card == new.card,
-    };
-    let is_same_path = arrival.is_explicit || file.versions.iter().any(|version| is_from(&version.traits));
-    let has_grown =
-        || old.bytes < new.bytes && evidence.continues(new.source, arrival.path, (old.bytes, latest.hash));
-    let completes = || is_same_path && ((old.taken.is_none() && new.taken.is_some()) || has_grown());
-    match old.is_same_capture(new) {
-        _ if evidence.is_retagged(arrival.path) => true,
-        Some(false) => false,
-        _ if file.is_repaired_by(arrival) => true,
-        _ if file.is_protected_from(arrival) => is_frame(&file.name) && !new.is_damaged && has_grown(),
-        // The other slot of a camera may have a damaged copy.
-        Some(true) => is_same_path || !is_raw(ending),
-        None if is_raw(ending) => completes(),
-        // Recorders count from 1 on every card.
-        None if is_film(ending) || is_among(&["wav", "nev"], ending) => new.is_edit || belongs || completes(),
-        None => is_same_path || belongs,
-    }
 }
 
 pub(super) fn is_frame(name: &[u8]) -> bool {

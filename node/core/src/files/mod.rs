@@ -30,6 +30,7 @@ mod parallel;
 pub mod proof;
 mod readings;
 mod released;
+mod sameness;
 mod shelf;
 pub mod structure;
 #[cfg(test)]

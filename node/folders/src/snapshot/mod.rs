@@ -263,7 +263,10 @@ impl<'a> Next<'a> {
                 // A file that was moved here is no outdated state of the absent one.
                 let doubt = file.doubt.filter(|_| moved.is_none());
                 // A restore replaces a doubted file, so one that only looks damaged is kept as new work: it may be another export.
-                let is_same_file = now.is_blank || now.file.bytes == 0 || now.file.head == absent.head;
+                let is_same_file = now.is_blank
+                    || now.file.bytes == 0
+                    || now.file.head == absent.head
+                    || now.likeness.is_some();
                 let is_certain = is_mishap || is_same_file || is_suspected(&absent, Suspicion::Damaged);
                 let doubt = doubt.filter(|doubt| doubt.kind != Suspicion::Damaged || is_certain);
                 FileItem { other: Some(FileItem { other: None, doubt, ..file }.into()), ..absent }

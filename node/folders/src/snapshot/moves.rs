@@ -8,7 +8,7 @@ use safelight_proto::journal::FileItem;
 use super::change::{Change, classify};
 use crate::scan::Scan;
 use crate::settling::Settling;
-use crate::tree::{Path, is_frame, last_name, on_disk, package, parent};
+use crate::tree::{Path, files, is_frame, is_tombstone, last_name, on_disk, package, parent};
 
 #[derive(Default)]
 pub struct Moves<'a> {
@@ -82,6 +82,18 @@ impl<'a> Moves<'a> {
                 moves.left.insert(old);
             }
         }
+        let moved_packages = moved_packages(scan, &sources);
+        for path in scan.changed.iter().filter(|path| settling.reading(path).is_some()) {
+            let old =
+                package(path).and_then(|top| Some([moved_packages.get(top)?, &path[top.len()..]].concat()));
+            if let Some((old, file)) = old.and_then(|old| sources.get_key_value(&old[..]))
+                && !moves.from.contains_key(&path[..])
+                && free.remove(&key(old, file))
+            {
+                moves.from.insert(path, (old, file));
+                moves.left.insert(old);
+            }
+        }
         let unread =
             settling.0.iter().filter(|(_, pending)| pending.reading.is_none() && !pending.has_failed);
         // A batch that renames and captions photos is read in several rounds.
@@ -89,6 +101,9 @@ impl<'a> Moves<'a> {
             .clone()
             .filter(|(path, pending)| pending.is_settled && pending.stat.is_some() && is_frame(path));
         let busy_folders = BTreeSet::from_iter(due.map(|(path, _)| parent(path)));
+        let busy_packages = BTreeSet::from_iter(
+            unread.clone().filter_map(|(path, _)| moved_packages.get(package(path)?).copied()),
+        );
         let unread: BTreeSet<_> = unread
             .filter_map(|(path, _)| scan.stat(path))
             .map(|stat| (stat.bytes, stat.modified_ns))
@@ -100,8 +115,39 @@ impl<'a> Moves<'a> {
                     || (is_frame(path)
                         && !scan.found.contains_key(*path)
                         && busy_folders.contains(parent(path)))
+                    || package(path).is_some_and(|top| busy_packages.contains(top))
             })
             .collect();
         moves
     }
+}
+
+/// The old paths of new packages, by their new ones. A catalog is often saved while its job is renamed, so its contents cannot tell.
+/// It has moved if its folder is gone, and it is the only one of its name that has left or come.
+fn moved_packages<'a>(
+    scan: &'a Scan,
+    sources: &BTreeMap<&'a [u8], &FileItem>,
+) -> BTreeMap<&'a [u8], &'a [u8]> {
+    let by_name = |tops: BTreeSet<&'a [u8]>| {
+        let mut all = BTreeMap::<_, Vec<_>>::new();
+        tops.into_iter().for_each(|top| all.entry(last_name(top)).or_default().push(top));
+        all
+    };
+    let has_left = |top: &&[u8]| {
+        !parent(top).is_empty() && !scan.found.contains_key(parent(top)) && scan.stat(top).is_none()
+    };
+    let gone = by_name(sources.keys().filter_map(|path| package(path)).filter(has_left).collect());
+    if gone.is_empty() {
+        return BTreeMap::new();
+    }
+    let recorded = BTreeSet::from_iter(
+        files(&scan.recorded).filter(|(key, _)| !is_tombstone(key)).filter_map(|(path, _)| package(path)),
+    );
+    let found = scan.changed.iter().filter(|path| scan.stat(path).is_some()).filter_map(|path| package(path));
+    let new = by_name(found.filter(|top| !recorded.contains(top)).collect());
+    let pair = |(name, new): (_, Vec<&'a [u8]>)| match (&new[..], &gone.get(name)?[..]) {
+        ([new], [old]) => Some((*new, *old)),
+        _ => None,
+    };
+    new.into_iter().filter_map(pair).collect()
 }

@@ -13,7 +13,7 @@ use safelight_proto::journal::{FileItem, Item, Presence};
 pub use self::back::go_back;
 pub use self::follow::follow;
 pub use self::job::{Job, Offer, Source};
-pub use self::records::{accept, on_another_drive, revive, undo_damage};
+pub use self::records::{accept, accept_moves, doubt_again, on_another_drive, revive, undo_damage};
 pub use self::restore::restore;
 use crate::checkout::{Wanted, Wish};
 use crate::names::{NameRules, beside};

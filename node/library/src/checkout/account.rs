@@ -7,7 +7,7 @@ use safelight_common::units::{counted, sample};
 use safelight_common::{Failure, Notice, Reporter, notice};
 use safelight_folders::checkout::{Plan, Refusal, Step, Wanted};
 use safelight_folders::names::Renamed;
-use safelight_folders::tree::{Path, Tree, file_at, files, looks_damaged, parent};
+use safelight_folders::tree::{Path, Tree, file_at, files, looks_damaged, package, parent};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -115,7 +115,7 @@ impl Done {
         let mut copied = CopiedDoc::default();
         for (path, step) in self.steps().filter(|(_, step)| step.coming().is_some()) {
             copied.files += 1;
-            copied.folders.insert(drive.at(parent(path)).display().to_string());
+            copied.folders.insert(drive.at(parent(package(path).unwrap_or(path))).display().to_string());
             let saved =
                 step.stand_in.iter().map(|file| AsOf(file.modified_ns.max(0) as u64 / 1_000_000).local());
             copied

@@ -7,6 +7,7 @@ use safelight_common::{Content, Failure, Wanted, blocking};
 use safelight_core::files::is_among;
 use safelight_engine::Engine;
 use safelight_folders::tree::is_frame;
+use safelight_proto::catalog::Details;
 use safelight_proto::id::{Hash, RollId};
 use safelight_proto::journal::FileItem;
 use safelight_store::db::files::KnownFile;
@@ -45,6 +46,10 @@ pub struct Capture {
 }
 
 impl Capture {
+    pub fn of(details: &Details) -> Option<Self> {
+        Some(Self::new(details.taken?.clock_ms, details.camera.clone(), details.pixels))
+    }
+
     pub fn new(clock_ms: i64, camera: String, pixels: Option<(u32, u32)>) -> Self {
         Self { second: clock_ms.div_euclid(1000), camera, pixels }
     }
@@ -120,9 +125,7 @@ async fn read_places(
             let found = located.entry(entry.hash).or_default();
             found.places.push(parts(roll, entry));
             let (details, name) = (&entry.details, entry.path_bytes());
-            found.capture = details
-                .taken
-                .map(|taken| Capture::new(taken.clock_ms, details.camera.clone(), details.pixels));
+            found.capture = Capture::of(details);
             // Versions before 0.5.0 noted no flaws, so it takes a sign that the format is known.
             let is_known = details.taken.is_some()
                 || details.pixels.is_some()

@@ -14,7 +14,7 @@ use safelight_folders::exclude::Exclusions;
 use safelight_folders::lineage::Author;
 use safelight_folders::names::NameRules;
 use safelight_folders::scan::{Scan, Scope, scan};
-use safelight_folders::tree::{Edits, Tree, is_frame, looks_damaged, parent};
+use safelight_folders::tree::{Edits, Tree, parent};
 use safelight_folders::wanted::on_another_drive;
 use safelight_folders::whereabouts::{DriveId, Identity, Sameness};
 use safelight_platform::device::{has_windows_names, keeps_change_times};
@@ -32,7 +32,7 @@ use super::origins::{Bequest, is_plain_copy, released_tree};
 use super::place;
 use crate::context::Library;
 use crate::walk::why_unreadable;
-use crate::watches::{Census, FormerDrive, Shared, WatchSettings, WatchTarget};
+use crate::watches::{FormerDrive, Shared, WatchSettings, WatchTarget};
 
 /// A folder is known by so many files, which are spread over its first records.
 const PROBES: usize = 32;
@@ -143,40 +143,6 @@ impl Folder {
             queue.extend(below);
         }
         Ok(tree)
-    }
-
-    pub fn census(&self) -> Result<Arc<Census>, Failure> {
-        let mut kept = self.shared.census.lock();
-        if let Some(census) = &*kept {
-            return Ok(Arc::clone(census));
-        }
-        let mut census = Census::new();
-        let state = self.state()?;
-        self.recorded(|path, item| {
-            if let Some(file) =
-                item.file().filter(|file| matches!(file.presence, Presence::There | Presence::Missing))
-            {
-                let share = census.entry(file.shoot.clone()).or_default();
-                match file.presence {
-                    Presence::There => {
-                        if let Some(at) = state.inner_drive_of(path) {
-                            *share
-                                .on_inner_drives
-                                .entry(state.inner_drives[at].point.clone())
-                                .or_default() += 1;
-                        }
-                        share.has_photos |= is_frame(path);
-                        if is_frame(path) && looks_damaged(file) {
-                            share.damaged = Some(path.to_vec());
-                        }
-                        (share.files, share.bytes) = (share.files + 1, share.bytes + file.bytes)
-                    }
-                    _ => share.missing += 1,
-                }
-            }
-            false
-        })?;
-        Ok(Arc::clone(kept.insert(census.into())))
     }
 
     /// Whether damaged files wait for an answer. Never blocks.

@@ -6,6 +6,7 @@
 
 pub mod absence;
 pub mod account;
+mod census;
 pub mod contents;
 pub mod drive;
 pub mod error;

@@ -11,6 +11,9 @@ use safelight_store::db::jobs::Keys;
 use super::folder::Folder;
 use super::origins::own_history;
 
+/// A file is traced back through this many moves that had edits between them. One that is further behind keeps its path.
+const MAX_EARLIER_PATHS: usize = 8;
+
 /// What all folders have recorded of some contents.
 pub struct Timelines<'a> {
     folder: &'a Folder,
@@ -21,7 +24,26 @@ pub struct Timelines<'a> {
 impl<'a> Timelines<'a> {
     /// For a merge into `folder`. Blocks.
     pub fn read(folder: &'a Folder, contents: &BTreeSet<Hash>) -> Result<Self, Failure> {
-        let keys = if contents.is_empty() { Keys::new() } else { folder.store().keys_with(contents)? };
+        let mut keys = Keys::new();
+        let mut traced = BTreeSet::new();
+        let mut next = contents.clone();
+        for _ in 0..MAX_EARLIER_PATHS {
+            if next.is_empty() {
+                break;
+            }
+            let found = folder.store().keys_with(&next)?;
+            traced.append(&mut next);
+            // A file that was edited after a move is at its former path only under an earlier content.
+            let states = found.values().flat_map(BTreeMap::values).flatten();
+            next.extend(
+                states
+                    .filter_map(|(_, item)| Some(item.as_ref()?.file()?.hash))
+                    .filter(|hash| !traced.contains(hash)),
+            );
+            for (history, more) in found {
+                keys.entry(history).or_default().extend(more);
+            }
+        }
         let histories = folder.store().histories(|history| keys.contains_key(&history.id), usize::MAX)?;
         Ok(Self { folder, keys, histories })
     }

@@ -10,7 +10,7 @@ use safelight_core::files::Rank;
 use safelight_folders::tree::{
     Path, Tree, is_leaving, is_missing, is_within, on_disk, package, parent, path_of,
 };
-use safelight_folders::wanted::{accept, restore, revive, undo_damage};
+use safelight_folders::wanted::{accept, doubt_again, restore, revive, undo_damage};
 use safelight_proto::id::HistoryId;
 use safelight_proto::journal::{Item, Presence, Suspicion};
 
@@ -42,10 +42,9 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
     if let Some(alarm) = Alarm::of(folder.store(), &folder.path) {
         tell_of_alarm(checkout, alarm.last_good).await?;
     }
-    if !absent.is_empty() {
-        tell_of_damaged(&absent, &folder.with(inherited).await?, &checkout.reporter);
-        tell_of_rival_catalogs(&absent, checkout);
-    }
+    let damaged = folder.with(inherited).await?;
+    tell_of_damaged(&absent, &damaged, &checkout.reporter);
+    tell_of_rival_catalogs(&absent, checkout);
     let turns = turns(&absent, noise, first);
     let mut refilled = Refilled::default();
     let mut sorted = Sorted::default();
@@ -69,6 +68,17 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
     }
     if checkout.manner != Manner::Preview {
         sorted.tell(checkout);
+        if !damaged.is_empty() {
+            folder
+                .with(move |folder| {
+                    let _alone = folder.lock();
+                    folder.record(&doubt_again(
+                        &folder.recorded(|key, _| damaged.contains_key(path_of(key)))?,
+                        &damaged,
+                    ))
+                })
+                .await?;
+        }
         if folder.with(count).await?.missing == 0 {
             Alarm::end(&folder.library.engine, &folder.path).await?;
         }

@@ -19,9 +19,22 @@ use crate::checkout::folder::Folder;
 use crate::checkout::origins::history_path;
 use crate::checkout::timelines::Timelines;
 use crate::layout::{Layout, Members};
+use crate::moments;
 
-/// Records the job's files as missing at their new paths, and as leaving at the old ones. A restore then moves them. Blocks.
-pub fn await_sorting(folder: &Folder, members: &Members) -> Result<(), Failure> {
+/// Records the job's files as missing at their new paths, and as leaving at the old ones. A restore then moves them.
+pub async fn await_sorting(folder: &Folder, members: Members) -> Result<(), Failure> {
+    // The merge compares two histories, so this folder's has to be up to date.
+    moments::written(&folder.library).await;
+    let trusted = folder.library.engine.core.ask(|node| {
+        let members = node.manifest().members();
+        BTreeSet::from_iter(members.iter().map(|(id, _)| *id).filter(|id| !members.is_removed(id)))
+    });
+    let trusted = trusted.await?;
+    folder.with(move |folder| sort_like_others(folder, &members, &trusted)).await
+}
+
+/// Only the folders of `trusted` studios count: the last changes of a removed one may be a thief's. Blocks.
+fn sort_like_others(folder: &Folder, members: &Members, trusted: &BTreeSet<NodeId>) -> Result<(), Failure> {
     let _alone = folder.lock();
     let mut own = folder.recorded(|_, item| members.has_item(item))?;
     if own.is_empty() {
@@ -37,7 +50,9 @@ pub fn await_sorting(folder: &Folder, members: &Members) -> Result<(), Failure> 
             .or_default()
             .extend(photos.filter(|_| is_other).map(|(_, file)| file.hash));
     }
-    trees.retain(|(history, _)| (history.studio, &history.folder) != this_folder);
+    trees.retain(|(history, _)| {
+        trusted.contains(&history.studio) && (history.studio, &history.folder) != this_folder
+    });
 
     let timelines = Timelines::read(folder, &members.contents.keys().copied().collect())?;
     let others = Vec::from_iter(trees.into_iter().map(|(history, mut tree)| {
@@ -75,15 +90,19 @@ pub(super) struct Sorted {
 
 impl Sorted {
     pub(super) fn add(&mut self, done: &Done) {
-        let arrivals = BTreeMap::from_iter(done.wanted.wishes.iter().filter_map(|(path, wish)| match wish {
-            Wish::Put(Item::File(file)) => Some((id(file), path)),
-            _ => None,
-        }));
+        let mut arrivals = BTreeMap::<u64, Vec<_>>::new();
+        for (path, wish) in &done.wanted.wishes {
+            if let Wish::Put(Item::File(file)) = wish {
+                arrivals.entry(id(file)).or_default().push((path, file.hash));
+            }
+        }
         for (path, step) in done.steps() {
             let Some(gone) = step.discarded().filter(|file| is_leaving(file)) else { continue };
-            match arrivals.get(&id(gone)) {
-                Some(to) if *to == path => {}
-                Some(to) => self.moved.push((path.clone(), (*to).clone())),
+            // Rival edits share their id.
+            let kin = arrivals.get(&id(gone)).into_iter().flatten();
+            match kin.max_by_key(|(to, content)| (*content == gone.hash, *to == path)) {
+                Some((to, _)) if *to == path => {}
+                Some((to, _)) => self.moved.push((path.clone(), (*to).clone())),
                 None if package(path).is_none() => self.culled.push(text(path)),
                 None => {}
             }
@@ -104,7 +123,7 @@ impl Sorted {
                 "Removed here because you deleted them from your other copy: {} ({}). Your backup still has them. To get one back: `{}`",
                 public(&files(self.culled.len())),
                 sample(&self.culled),
-                Step::RefillFile { path: quoted(&checkout.mounted.folder.path), file: safelight_core::shown::quoted(first) }
+                Step::RefillFile { path: quoted(&checkout.mounted.folder.path), file: first.clone() }
             ));
         }
     }

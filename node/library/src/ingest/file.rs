@@ -294,10 +294,12 @@ impl Worker {
         match damage.map(Suspicion::Damaged).or(differs) {
             Some(suspicion) => {
                 let path = source.path.display().to_string();
-                let is_first_version = self.options.is_first_version(source.name_bytes());
-                let is_zeroed = damage == Some(Damage::Zeroed);
-                // A watcher reports damage to a stored file itself, and a file that it finds cut short may still be growing.
-                if is_card || self.options.is_archive || (is_first_version && is_zeroed) {
+                // A watcher itself reports damage to a file that it has recorded. If a new file was only still growing, its next
+                // reading ends the suspicion.
+                if is_card
+                    || self.options.is_archive
+                    || self.options.is_saved_over_nothing(source.name_bytes(), file.hash)
+                {
                     tally.suspects.push(Suspect {
                         root: source.root,
                         path,

@@ -100,7 +100,6 @@ use crate::checkout::error::WorkingError;
 use crate::checkout::job::Part;
 use crate::context::Library;
 use crate::deletions::keep_files;
-use crate::lookup::twins::twins;
 use crate::moments;
 use crate::naming::Rules;
 use crate::shoots::{ids_named, strictest};
@@ -290,15 +289,7 @@ async fn ingest_with(
         .await
         .map_err(|error| Failure::from(NodeError::broke_off("taking photos in", error)))??;
     drop(writing);
-    let contents = std::mem::take(&mut taken.passed_over);
-    let distinct = BTreeSet::from_iter(contents.iter().map(|content| content.hash)).len();
-    let passed_over = twins(&library.engine, contents, |_, _| true).await?;
-    if is_card && passed_over.len() < distinct {
-        let why =
-            notice!("some of its files were deleted from their shoot while it was read. Take it in again");
-        taken.sources.iter_mut().for_each(|source| _ = source.problem.get_or_insert_with(|| why.clone()));
-    }
-    passed_over.into_values().for_each(|(roll, place)| files.add(roll, [place]));
+    rest_of_card::add_passed_over(&library.engine, &mut taken, &mut files, is_card).await?;
     if is_card {
         rest_of_card::check(library, request.paths(), &mut taken, &mut files, reporter).await?;
         let photos = taken.from_elsewhere.values().copied().collect();

@@ -64,8 +64,9 @@ pub struct Options {
 
 impl Options {
     /// Whether a file of a watched or working folder was saved over nothing.
-    pub(super) fn is_first_version(&self, name: &[u8]) -> bool {
-        self.new_names.contains(name) || (self.are_edits && !self.parents.contains_key(name))
+    pub(super) fn is_saved_over_nothing(&self, name: &[u8], content: Hash) -> bool {
+        self.new_names.contains(name)
+            || (self.are_edits && !self.saved_over.contains_key(&(name.to_vec(), content)))
     }
 
     /// Says how template and clocks were understood.

@@ -59,6 +59,25 @@ pub(super) async fn check(
     Ok(())
 }
 
+/// Adds the entries of the files that were passed over as known to `files`. A card is kept if any of them has none by now.
+pub(super) async fn add_passed_over(
+    engine: &Arc<Engine>,
+    taken: &mut Tally,
+    files: &mut Places,
+    is_card: bool,
+) -> Result<(), Failure> {
+    let contents = std::mem::take(&mut taken.passed_over);
+    let distinct = BTreeSet::from_iter(contents.iter().map(|content| content.hash)).len();
+    let entries = twins(engine, contents, |_, _| true).await?;
+    if is_card && entries.len() < distinct {
+        let why =
+            notice!("some of its files were deleted from their shoot while it was read. Take it in again");
+        taken.sources.iter_mut().for_each(|source| _ = source.problem.get_or_insert_with(|| why.clone()));
+    }
+    entries.into_values().for_each(|(roll, place)| files.add(roll, [place]));
+    Ok(())
+}
+
 /// The external drives that are no cards, and have files besides the `named` ones. They may hold years of photos, so the rest is
 /// not read. Blocks.
 fn unchecked_drives(named: &[PathBuf], cards: &[Vec<PathBuf>]) -> Vec<PathBuf> {

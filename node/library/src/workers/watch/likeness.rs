@@ -13,7 +13,7 @@ use safelight_engine::Engine;
 use safelight_folders::settling::{Likeness, Reading};
 use safelight_folders::snapshot::has_same_length_and_date;
 use safelight_folders::tree::{Path, is_frame, last_name, on_disk};
-use safelight_media::Want;
+use safelight_media::{Examined, Want};
 use safelight_platform::fs::file::open_without_waiting;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::FileItem;
@@ -80,7 +80,7 @@ impl Round<'_> {
             let likeness = if needs_proof && has_same_image(engine, &mut reader, before, stored, now).await? {
                 Some(Likeness::Image(before.hash))
             } else {
-                (is_same_capture && in_place.is_none()).then_some(Likeness::Capture(before.hash))
+                is_same_capture.then_some(Likeness::Capture(before.hash))
             };
             self.settling.note(&path, Some(Reading { likeness, ..reading }));
         }
@@ -133,12 +133,21 @@ fn examine(photos: Vec<(Path, PathBuf, Reading)>) -> Vec<NewPhoto> {
             Some((offset, length)) => offset..offset + length,
             None => jpeg_scan(&at).unwrap_or(UNKNOWN_HEADER_BYTES.min(bytes / 8)).min(bytes)..bytes,
         };
-        let capture = found
-            .taken
-            .map(|taken| Capture::new(taken.local_ms, found.camera.unwrap_or_default(), found.pixels));
+        let capture = capture_in(found);
         NewPhoto { path, reading, capture, image }
     };
     photos.into_iter().map(examined).collect()
+}
+
+/// Blocks.
+pub(super) fn capture_of(path: &std::path::Path) -> Option<Capture> {
+    let mut examiner = examiner();
+    examiner.begin(path, Want::Facts);
+    capture_in(examiner.finish())
+}
+
+fn capture_in(found: Examined) -> Option<Capture> {
+    Some(Capture::new(found.taken?.local_ms, found.camera.unwrap_or_default(), found.pixels))
 }
 
 /// Where the picture of a JPEG begins. Blocks.

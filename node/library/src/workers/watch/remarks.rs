@@ -55,7 +55,7 @@ impl Watcher {
                  that back: `{}`. If it is fine: `{}`",
                 sample(&paths),
                 &self.folder.path,
-                Step::RefillFile { path: folder.clone(), file: safelight_core::shown::quoted(first) },
+                Step::RefillFile { path: folder.clone(), file: first.clone() },
                 Step::ForgetInFolder { path: folder }
             )
         })

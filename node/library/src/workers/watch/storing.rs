@@ -7,7 +7,7 @@ use safelight_common::{Content, Failure, blocking, notice};
 use safelight_core::files::{Rank, split};
 use safelight_folders::settling::{Likeness, Reading};
 use safelight_folders::snapshot::Snapshot;
-use safelight_folders::tree::{Edits, Path, Tree, apply, files, is_frame, on_disk, parent, path_of};
+use safelight_folders::tree::{Edits, Path, Tree, apply, files, is_frame, on_disk, package, parent, path_of};
 use safelight_platform::fs::times::Times;
 use safelight_platform::path::portable;
 use safelight_proto::id::Hash;
@@ -150,9 +150,11 @@ impl<'a> Round<'a> {
             .await;
         }
         self.label_known(next, &copies, &mut origins).await?;
-        // A photo that was renamed and edited at once is a version of what it was.
+        // A photo or catalog that was moved and edited at once is a version of what it was.
         let gone = HashMap::<_, _>::from_iter(self.scan.gone().map(|(_, file)| (file.hash, file)));
-        for (path, saved_over) in next.to_store.iter().filter(|(path, _)| is_frame(path)) {
+        for (path, saved_over) in
+            next.to_store.iter().filter(|(path, _)| is_frame(path) || package(path).is_some())
+        {
             if let Some(before) = saved_over.and_then(|content| gone.get(&content)) {
                 origins.note_recognised(Neighbour::new(path, before));
             }
