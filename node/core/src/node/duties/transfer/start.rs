@@ -13,6 +13,8 @@ use crate::node::state::{Context, State};
 /// Wants that are looked at in one step, so that many that must wait do not slow down all else.
 const MAX_LOOKS: usize = 64;
 const NO_ROOM_RETRY_MS: u64 = 5_000;
+/// A shard that waits for other pulls of its roll checks this often whether they have failed.
+const ENOUGH_COMING_RETRY_MS: u64 = 1_000;
 /// A shard waits so long for another node to get its roll first. That node may be slow on purpose.
 const MAX_DEFERRAL_MS: u64 = 12 * 3_600_000;
 /// After making shards has failed, nothing of that urgency is made for so long.
@@ -47,6 +49,9 @@ impl Transfer {
             && cx.carried_to(&want.volume).is_none();
         if may_derive && let Some(waits) = self.derive(cx, want, history, nearest) {
             return Some(waits);
+        }
+        if may_derive && nearest.is_far() && self.has_enough_coming(cx, want) {
+            return Some(Waits::NewsUntil(now + ENOUGH_COMING_RETRY_MS));
         }
         let lane = |(_, node): &(Distance, NodeId)| (urgency, Source::Holder(*node));
         let mut free = Vec::from_iter(holders.iter().filter(|holder| self.wants.is_free(lane(holder))));
@@ -107,6 +112,24 @@ impl Transfer {
         batch.iter().for_each(|want| self.wants.wait(want, Waits::End(lane)));
         cx.emit(Effect::Remake(remake));
         Some(Waits::End(lane))
+    }
+
+    /// Whether this node can make `want` itself once its running pulls of that roll end. Pulling it as well would download
+    /// more than the roll's size. A bucket's node cannot read its own shards for free, so it never waits.
+    fn has_enough_coming(&self, state: &State, want: Want) -> bool {
+        let is_pulled = |other: &Want| matches!(self.wants.lane(other), Some((_, Source::Holder(_))));
+        let pulled =
+            self.wants.of_roll(want.roll).filter(|other| other.coding == want.coding).filter(is_pulled);
+        let mut indexes = BTreeSet::from_iter(pulled.map(|other| other.index));
+        if indexes.is_empty() || state.computer_of(state.id()) != state.id() {
+            return false;
+        }
+        let held = state.shards().of_roll(&want.roll).filter(|(_, shard)| shard.coding == want.coding);
+        indexes.extend(held.map(|(_, shard)| shard.index));
+        state
+            .manifest()
+            .coding(&want.roll, &want.coding)
+            .is_some_and(|coding| indexes.len() >= coding.k.into())
     }
 
     fn deriving(&self, roll: RollId) -> impl Iterator<Item = Want> {
