@@ -24,5 +24,5 @@ fn a_folder_on_exfat_stays_itself_when_its_only_job_is_renamed() {
     until_recorded(&cluster, "studio", &jobs, "Miller/3.CR3");
     let status = cluster.status("studio");
     assert!(!status.to_string().contains("this is a new folder") && !warns(&status, "missing"), "{status:#}");
-    assert_eq!(column(&status["shoots"], "name"), ["Smith"]);
+    cluster.until("studio", "the shoot follows", |status| column(&status["shoots"], "name") == ["Miller"]);
 }

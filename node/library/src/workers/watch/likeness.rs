@@ -26,8 +26,8 @@ use crate::restore::slices::{Slice, SliceReader};
 
 /// No more of the recorded photo is fetched for a comparison. The previews in a RAW file count as metadata.
 const MAX_METADATA_BYTES: u64 = 32 << 20;
-/// In a format whose image data cannot be found, the first eighth counts as metadata, up to this length.
-const UNKNOWN_HEADER_BYTES: u64 = 64 << 10;
+/// An unknown format's header, or a JPEG's trailer, counts as metadata up to this length and an eighth of the file.
+const MAX_MARGIN_BYTES: u64 = 64 << 10;
 /// The headers of a JPEG are looked for in this many bytes.
 const JPEG_HEADER_BYTES: u64 = 1 << 20;
 /// A photo that differs in length by more than this is another rendering of its capture.
@@ -131,7 +131,7 @@ fn examine(photos: Vec<(Path, PathBuf, Reading)>) -> Vec<NewPhoto> {
         let bytes = reading.file.bytes;
         let image = match found.payload {
             Some((offset, length)) => offset..offset + length,
-            None => jpeg_scan(&at).unwrap_or(UNKNOWN_HEADER_BYTES.min(bytes / 8)).min(bytes)..bytes,
+            None => jpeg_scan(&at, bytes).unwrap_or(margin(bytes)..bytes),
         };
         let capture = capture_in(found);
         NewPhoto { path, reading, capture, image }
@@ -150,11 +150,23 @@ fn capture_in(found: Examined) -> Option<Capture> {
     Some(Capture::new(found.taken?.local_ms, found.camera.unwrap_or_default(), found.pixels))
 }
 
-/// Where the picture of a JPEG begins. Blocks.
-fn jpeg_scan(path: &std::path::Path) -> Option<u64> {
+fn margin(bytes: u64) -> u64 {
+    MAX_MARGIN_BYTES.min(bytes / 8)
+}
+
+/// Where the picture of a JPEG of this length lies. Some programs append metadata after the end marker. A long trailer counts as
+/// picture, because it may be a second image or a phone's video. Blocks.
+fn jpeg_scan(path: &std::path::Path, bytes: u64) -> Option<Range<u64>> {
+    let mut file = open_without_waiting(path).ok()?;
     let mut first = Vec::new();
-    open_without_waiting(path).ok()?.take(JPEG_HEADER_BYTES).read_to_end(&mut first).ok()?;
-    CodedData::of(&first).filter(|_| first.starts_with(b"\xff\xd8")).map(|coded| coded.start)
+    file.by_ref().take(JPEG_HEADER_BYTES).read_to_end(&mut first).ok()?;
+    let start = CodedData::of(&first).filter(|_| first.starts_with(b"\xff\xd8"))?.start.min(bytes);
+    let tail_start = start.max(bytes - margin(bytes));
+    let mut tail = Vec::new();
+    file.seek(SeekFrom::Start(tail_start)).ok()?;
+    file.take(bytes - tail_start).read_to_end(&mut tail).ok()?;
+    let end_marker = tail.windows(2).rposition(|pair| pair == b"\xff\xd9");
+    Some(start..end_marker.map_or(bytes, |at| tail_start + at as u64 + 2))
 }
 
 /// Whether the recorded photo's metadata around the `image` of the new file gives the recorded content. So only the metadata is
@@ -189,4 +201,28 @@ fn hash_around(header: &[u8], mut file: File, image: Range<u64>, trailer: &[u8])
     let mut hasher = blake3::Hasher::new();
     hasher.update(header).update_reader(file.take(image.end - image.start))?.update(trailer);
     Ok(hasher.finalize().into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HEADERS: &[u8] = b"\xff\xd8\xff\xda\x00\x02";
+
+    /// How many bytes after the picture count as metadata, in a JPEG of about 8,000 bytes with this trailer.
+    fn bytes_after_picture(trailer: &[u8]) -> u64 {
+        let jpeg = [HEADERS, &[0x55; 8_000], b"\xff\xd9", trailer].concat();
+        let folder = tempfile::tempdir().expect("a folder");
+        let path = folder.path().join("a.jpg");
+        std::fs::write(&path, &jpeg).expect("a file");
+        let bytes = jpeg.len() as u64;
+        bytes - jpeg_scan(&path, bytes).expect("a JPEG").end
+    }
+
+    #[test]
+    fn only_a_short_trailer_of_a_jpeg_counts_as_metadata() {
+        assert_eq!(bytes_after_picture(b""), 0);
+        assert_eq!(bytes_after_picture(b"rating 5"), 8);
+        assert_eq!(bytes_after_picture(&[0x55; 4_000]), 0);
+    }
 }
