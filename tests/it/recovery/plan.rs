@@ -27,6 +27,17 @@ fn one_command_restores_the_folder_protects_it_and_rebuilds_the_backup() {
 }
 
 #[test]
+fn the_size_of_the_download_does_not_count_on_the_drives_that_burned() {
+    let (mut cluster, _, _) = after_a_fire(100_000);
+    cluster.stop("cloud");
+    let mut recover = recover_words(&cluster, "new", &[]);
+    let site = recover.iter().position(|word| word == "--site").expect("a place") + 1;
+    recover[site] = "studio".into();
+    let plan = cluster.ask("new", &recover).json()["plan"].clone();
+    assert!(plan["download_bytes"].as_u64() >= Some(400_000), "{plan:#}");
+}
+
+#[test]
 #[cfg(unix)]
 fn in_a_terminal_nothing_is_given_up_before_the_owner_agrees() {
     use crate::support::terminal::Terminal;

@@ -161,3 +161,23 @@ fn a_catalog_that_is_edited_while_its_job_is_renamed_stays_one_catalog() {
     cluster.ask("laptop", &words!["takeover", "studio", "--yes"]);
     assert_same(&tree(&desk), &road);
 }
+
+#[test]
+fn a_culled_photo_whose_name_was_reused_gets_advice_that_works() {
+    let (mut cluster, desk) = studio();
+    write(&desk, "Smith/notes.txt", b"bring a ladder");
+    let road = take_along(&mut cluster, &desk);
+    let culled = fs::read(road.join("Smith/IMG_2.NEF")).expect("fetched");
+    for ending in ["NEF", "JPG", "xmp"] {
+        let photo = |number: u8| road.join(format!("Smith/IMG_{number}.{ending}"));
+        fs::rename(photo(3), photo(2)).expect("renumbered");
+    }
+    until_moment(&cluster, "studio", &road, &state(&road));
+
+    let fetched = cluster.ask("studio", &words!["working", "restore", "Smith"]);
+    assert_same(&tree(&road), &desk);
+    assert!(fetched.err.contains("to another folder") && !fetched.err.contains("--only"), "{fetched:#?}");
+    let back = cluster.place("back");
+    cluster.ask("studio", &words!["restore", "Smith", "--to", &back]).done();
+    assert!(tree(&back).keys().any(|path| fs::read(back.join(path)).is_ok_and(|bytes| bytes == culled)));
+}

@@ -328,7 +328,7 @@ fn obstacles(app: &App, survey: &Survey, status: &StatusDoc, lacks_shards: bool)
             ),
         };
         all.push(notice!(
-            "Not all of {} can come back now: too few of its pieces are on the drives that answer. {}",
+            "Not all of {} can come back now: too few pieces are on the drives that answer. {}",
             sample(&names),
             remedy
         ));

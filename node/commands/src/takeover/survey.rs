@@ -322,10 +322,9 @@ pub(crate) fn download_bytes(node: &Node) -> u64 {
         let known = roll_sources(node, &roll.roll)?;
         let (coding, chosen) =
             known.choose(|source| source.within_reach).or_else(|| known.choose(|_| true))?;
-        coding
-            .geometry
-            .shard_len()
-            .checked_mul(chosen.iter().filter(|source| source.distance.is_far()).count() as u64)
+        // A silent computer at this place may be the one that burned. Its shards would then come from elsewhere.
+        let downloaded = chosen.iter().filter(|source| source.distance.is_far() || !source.within_reach);
+        coding.geometry.shard_len().checked_mul(downloaded.count() as u64)
     });
     far.fold(0, u64::saturating_add)
 }

@@ -86,6 +86,8 @@ pub(super) struct Sorted {
     /// Old and new paths.
     moved: Vec<(Vec<u8>, Vec<u8>)>,
     culled: Vec<String>,
+    /// Culled files whose paths other files have taken, as after a renumbering. They cannot be restored in place.
+    displaced: Vec<String>,
 }
 
 impl Sorted {
@@ -103,8 +105,11 @@ impl Sorted {
             match kin.max_by_key(|(to, content)| (*content == gone.hash, *to == path)) {
                 Some((to, _)) if *to == path => {}
                 Some((to, _)) => self.moved.push((path.clone(), (*to).clone())),
-                None if package(path).is_none() => self.culled.push(text(path)),
-                None => {}
+                None if package(path).is_some() => {}
+                None if matches!(done.wanted.wishes.get(path), Some(Wish::Put(Item::File(_)))) => {
+                    self.displaced.push(text(path))
+                }
+                None => self.culled.push(text(path)),
             }
         }
     }
@@ -124,6 +129,14 @@ impl Sorted {
                 public(&files(self.culled.len())),
                 sample(&self.culled),
                 Step::RefillFile { path: quoted(&checkout.mounted.folder.path), file: first.clone() }
+            ));
+        }
+        if !self.displaced.is_empty() {
+            checkout.reporter.notice(notice!(
+                "Removed here because you deleted them from your other copy and gave their names to other files: {} ({}). \
+                 Your backup still has them. To get them back, restore their shoot to another folder.",
+                public(&files(self.displaced.len())),
+                sample(&self.displaced)
             ));
         }
     }
