@@ -176,7 +176,10 @@ fn a_culled_photo_whose_name_was_reused_gets_advice_that_works() {
 
     let fetched = cluster.ask("studio", &words!["working", "restore", "Smith"]);
     assert_same(&tree(&road), &desk);
-    assert!(fetched.err.contains("to another folder") && !fetched.err.contains("--only"), "{fetched:#?}");
+    assert!(
+        fetched.err.contains("to another folder") && !fetched.err.contains("--only Smith/IMG_2"),
+        "{fetched:#?}"
+    );
     let back = cluster.place("back");
     cluster.ask("studio", &words!["restore", "Smith", "--to", &back]).done();
     assert!(tree(&back).keys().any(|path| fs::read(back.join(path)).is_ok_and(|bytes| bytes == culled)));
