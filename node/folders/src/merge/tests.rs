@@ -70,7 +70,9 @@ impl Folder {
 
     /// What a restore makes of it.
     fn assert_is(&self, expected: &[(&str, u8)]) {
-        let restored = latest(self.tree.clone());
+        let mut staying = self.tree.clone();
+        staying.retain(|_, item| !item.file().is_some_and(is_leaving));
+        let restored = latest(staying);
         let found = live(&restored).map(|(path, file)| (str::from_utf8(path).unwrap(), file.hash.0[0]));
         assert_eq!(BTreeMap::from_iter(found), BTreeMap::from_iter(expected.iter().copied()));
     }

@@ -190,6 +190,7 @@ fn every_step_is_a_command() {
             .replace("SHORT-CODE", "482913")
             .replace("HOST", "example.org")
             .replace("SIZE", "2TB")
+            .replace("--date DAY", "--date 2026-11-21")
             .replace("PORT", "3210");
         // A sentence may name a command without its arguments.
         let is_bare =
