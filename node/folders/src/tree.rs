@@ -170,7 +170,7 @@ pub fn package(path: &[u8]) -> Option<&[u8]> {
     })
 }
 
-/// What the files that stay together have in common: the path of their package, or else their stem.
+/// The key that groups files which stay together: the path of their package, or else their stem.
 pub fn group(path: &[u8]) -> &[u8] {
     package(path).unwrap_or_else(|| split(path).0)
 }

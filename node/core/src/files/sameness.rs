@@ -8,8 +8,10 @@ use super::traits::Traits;
 
 /// Whether other content under the name of `file` is a version of it. It `belongs` if it came with a photo of that set, or is a sidecar of one.
 pub(super) fn is_version(file: &File, arrival: &Arrival<'_>, belongs: bool, evidence: &dyn Evidence) -> bool {
-    let (latest, ending) = (file.latest(), split(&file.name).1);
-    let (old, new) = (&latest.traits, &arrival.traits);
+    let latest = file.latest();
+    let ending = split(&file.name).1;
+    let old = &latest.traits;
+    let new = &arrival.traits;
     let is_from = |old: &Traits| match old.source.zip(new.source) {
         Some((old, new)) => old == new,
         None => !old.card.is_empty() && old.card == new.card,

@@ -68,7 +68,7 @@ impl Folder {
         self.record(edits)
     }
 
-    /// What a restore makes of it.
+    /// Asserts the paths and contents that the folder has after a restore.
     fn assert_is(&self, expected: &[(&str, u8)]) {
         let mut staying = self.tree.clone();
         staying.retain(|_, item| !item.file().is_some_and(is_leaving));

@@ -6,7 +6,7 @@ use safelight_proto::journal::FileItem;
 use crate::settling::{Likeness, Reading};
 use crate::tree::is_frame;
 
-/// What a file's new content is to its recorded one.
+/// How a file's new content relates to its recorded content.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Change {
     Edit,

@@ -123,7 +123,7 @@ impl<'a> Moves<'a> {
 }
 
 /// The old paths of new packages, by their new ones. A catalog is often saved while its job is renamed, so its contents cannot tell.
-/// It has moved if its folder is gone, and it is the only one of its name that has left or come.
+/// A package counts as moved if its old folder is gone and no other package of that name has disappeared or appeared.
 fn moved_packages<'a>(
     scan: &'a Scan,
     sources: &BTreeMap<&'a [u8], &FileItem>,

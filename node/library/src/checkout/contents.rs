@@ -36,7 +36,7 @@ pub struct Located {
     pub capture: Option<Capture>,
 }
 
-/// What all edits of one photo's metadata have in common, unless they correct its time.
+/// Identifies a photo across edits of its metadata, unless an edit changes the capture time.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Capture {
     /// Editors may drop the parts of a second.

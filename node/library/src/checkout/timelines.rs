@@ -14,7 +14,7 @@ use super::origins::own_history;
 /// A file is traced back through this many moves that had edits between them. One that is further behind keeps its path.
 const MAX_EARLIER_PATHS: usize = 8;
 
-/// What all folders have recorded of some contents.
+/// The journal's records of some contents, from all folders.
 pub struct Timelines<'a> {
     folder: &'a Folder,
     keys: Keys,
@@ -48,7 +48,7 @@ impl<'a> Timelines<'a> {
         Ok(Self { folder, keys, histories })
     }
 
-    /// That of the folder which is merged into. What it has inherited from other studios did not happen in it. Blocks.
+    /// The timeline of the merge's target folder, without the history that it inherited from other studios. Blocks.
     pub fn own(&self) -> Result<Timeline, Failure> {
         let me = self.folder.library.engine.me;
         let head = match self.folder.state()?.head {

@@ -37,7 +37,7 @@ pub(crate) fn disturbed(scan: &Scan, moved: &[(Path, Path)]) -> BTreeMap<String,
     shoots
 }
 
-/// What `shoot` needs in order to match `folder`. It is renamed only if it `has_folders_name`. Blocks.
+/// The rename or split that makes `shoot` match `folder`. A rename requires `has_folders_name`. Blocks.
 pub fn regroupings(
     folder: &Folder,
     shoot: &Members,
