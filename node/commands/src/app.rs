@@ -30,6 +30,8 @@ pub struct App {
     pub(crate) recovery: Mutex<RecoveryState>,
     /// Held while a step of the recovery plan is carried out.
     pub(crate) recovering: tokio::sync::Mutex<()>,
+    /// Held while files move from one shoot to another.
+    pub(crate) moving_files: tokio::sync::Mutex<()>,
     pub(crate) engine: Arc<Engine>,
     pub(crate) library: Arc<Library>,
     pub(crate) tending: Arc<Tending>,

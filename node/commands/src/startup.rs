@@ -71,6 +71,7 @@ impl RunningApp {
             started: std::time::Instant::now(),
             recovery: Default::default(),
             recovering: Default::default(),
+            moving_files: Default::default(),
             stopping: Default::default(),
             web: web.clone(),
         });

@@ -6,12 +6,12 @@ use parking_lot::Mutex;
 use safelight_common::Signal;
 use safelight_core::manifest::Manifest;
 use safelight_core::node::Node;
+pub use safelight_folders::names::normal_name;
 use safelight_proto::id::{Hash, RollId, ShootId};
 use safelight_proto::journal::{Item, is_journal};
 use safelight_proto::record::Roll;
 use safelight_proto::shard::padded;
 use serde::{Deserialize, Serialize};
-use unicode_normalization::UnicodeNormalization;
 
 #[derive(Debug, Default)]
 pub struct Names {
@@ -147,9 +147,4 @@ impl Names {
     pub fn read(&self, roll: RollId, mark: Hash, bytes: u64) {
         self.hidden.lock().insert(roll, (mark, bytes));
     }
-}
-
-/// Normalizes a name for comparison: NFC, trimmed.
-pub fn normal_name(name: &str) -> String {
-    name.trim().nfc().collect()
 }

@@ -7,6 +7,12 @@ use safelight_proto::journal::{Ancestry, Change, Item, Moment, Subject};
 
 use crate::tree::Tree;
 
+/// The states that one key has had, each with the id of its moment, the oldest first.
+pub type Past = Vec<(u64, Option<Item>)>;
+
+/// The pasts of some keys, by history.
+pub type Keys = BTreeMap<HistoryId, BTreeMap<Vec<u8>, Past>>;
+
 /// One history, without its changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct History {

@@ -7,12 +7,13 @@
 //! another folder's history ─▶ merge ─────────────────────┘
 //! ```
 //!
-//! `node/docs/folders.md` has the laws.
+//! `jobs` decides which shoot each file belongs to. `node/docs/folders.md` has the laws.
 
 pub mod checkout;
 pub mod disk;
 pub mod exclude;
 pub mod history;
+pub mod jobs;
 pub mod later_saves;
 pub mod lineage;
 pub mod merge;

@@ -16,6 +16,11 @@ const MAX_ENDING: usize = 16;
 /// An old path and the new one.
 pub type Renamed = (Path, Path);
 
+/// Normalizes a shoot's name for comparison: NFC, trimmed.
+pub fn normal_name(name: &str) -> String {
+    name.trim().nfc().collect()
+}
+
 /// What a drive makes of names.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct NameRules {

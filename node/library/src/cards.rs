@@ -9,6 +9,7 @@ use chrono::{Local, TimeZone};
 use safelight_common::{Content, Progress, RawPath, Reporter, blocking};
 use safelight_drive::volumes::mounts::find_on;
 use safelight_engine::Engine;
+use safelight_folders::jobs::shoots::Holder;
 use safelight_media::Want;
 use safelight_platform::device::removable;
 use safelight_platform::fs::times::nanoseconds;
@@ -96,7 +97,7 @@ pub async fn card_at(engine: &Arc<Engine>, folder: &Path, reporter: &Reporter) -
     })
     .await?;
     if let Some(newest) = newest {
-        for (shoot, _) in shoots_with(engine, newest).await.unwrap_or_default().into_iter().rev() {
+        for Holder { shoot, .. } in shoots_with(engine, newest).await.unwrap_or_default().into_iter().rev() {
             if has_all_frames(engine, &shoot, card.path.as_path().to_owned()).await {
                 return Some(CardDoc { looks_like: Some(shoot), ..card });
             }

@@ -15,7 +15,7 @@ use safelight_core::shown::quoted;
 use safelight_folders::tree::Tree;
 use safelight_proto::id::Hash;
 use safelight_store::Store;
-use safelight_store::db::folders::{FolderId, Place};
+use safelight_store::db::folders::{FolderId, FolderState, Place};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
@@ -169,7 +169,7 @@ pub struct Watches {
     shared: Mutex<BTreeMap<FolderId, Arc<Shared>>>,
     /// Raised when the records of a folder have changed.
     pub(crate) recorded: Signal,
-    /// Raised when photos have moved from one folder to another within a folder of jobs.
+    /// Raised when photos have moved or left in a folder of jobs.
     pub regrouped: Signal,
     /// Why the journal does not take such changes.
     pub unwritten: Mutex<Option<Notice>>,
@@ -196,9 +196,10 @@ pub struct Share {
     pub files: u64,
     pub bytes: u64,
     pub missing: u64,
-    /// A photo whose last save looks damaged.
-    pub damaged: Option<Vec<u8>>,
-    pub has_photos: bool,
+    /// The photos whose last save looks damaged.
+    pub damaged: BTreeSet<Vec<u8>>,
+    /// The photos and films among the `files`.
+    pub photos: u64,
     /// How many of the `files` lie on each drive that is mounted inside the folder, by its mount point.
     pub on_inner_drives: BTreeMap<Vec<u8>, u64>,
 }
@@ -246,8 +247,12 @@ pub struct Shared {
     pub(crate) seen_before_ms: AtomicU64,
     /// The folders in it whose records have changed since the last scan.
     pub(crate) touched: Mutex<BTreeSet<Vec<u8>>>,
-    /// Kept until the records change.
-    pub(crate) census: Mutex<Option<Arc<Census>>>,
+    /// With the state that it was first counted in. Held while the records change.
+    pub(crate) census: Mutex<Option<(Arc<Census>, FolderState)>>,
+    /// Counts the changes of its records.
+    pub(crate) revision: AtomicU64,
+    /// Photos have come, changed or left, and are not recorded yet.
+    pub(crate) has_pending_photos: AtomicBool,
     /// Held while its originals are read and compared.
     pub(crate) checking: tokio::sync::Mutex<()>,
     pub(crate) wake: Notify,

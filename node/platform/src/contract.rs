@@ -230,10 +230,10 @@ fn tells_changes(folder: &Path) -> io::Result<Outcome> {
     let hints = ChangeHints::default();
     hints.listen(folder, std::iter::empty());
     fs::write(folder.join("file"), "edited")?;
-    let mut changed = Changed::NOWHERE;
+    let mut changed = Changed::default();
     let is_told = soon(|| {
         changed.add(hints.take());
-        Ok([Changed::Anywhere, Changed::In([PathBuf::new()].into())].contains(&changed))
+        Ok(changed.is_anywhere() || changed.folders.contains(&PathBuf::new()))
     })?;
     Ok(holds_or(
         is_told,

@@ -160,6 +160,7 @@ fn a_drive_with_the_backup_of_an_unknown_library_is_not_retired() {
 fn the_retirement_of_a_vault_can_be_taken_back() {
     let mut cluster = Cluster::easily_safe();
     cluster.join("box", &["nas"]);
+    cluster.until_online("studio", 2);
     cluster.ask("studio", &words!["retire", "box"]).done();
     let is_retired =
         |status: &Value| column(&status["nodes"], "state").iter().any(|state| state == "retired");

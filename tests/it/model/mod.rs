@@ -13,6 +13,8 @@
 
 mod cards;
 mod folder;
+#[cfg(target_os = "linux")]
+mod jobs;
 mod months;
 mod pictures;
 mod play;

@@ -3,7 +3,7 @@
 
 #[path = "../../../simulations/folders/tests/months/story.rs"]
 #[allow(dead_code, reason = "the simulator plays more of it")]
-mod story;
+pub(super) mod story;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;

@@ -60,7 +60,8 @@ impl Sent {
         let (mut shoots, mut found) = (BTreeSet::new(), Vec::new());
         for (_, content) in files.iter().step_by(files.len() / MAX_TRACED + 1).filter_map(|file| file.version)
         {
-            shoots.extend(shoots_with(&library.engine, content).await?.into_iter().map(|(shoot, _)| shoot));
+            shoots
+                .extend(shoots_with(&library.engine, content).await?.into_iter().map(|holder| holder.shoot));
         }
         for shoot in shoots {
             found.extend(Self::within(library, &shoot, files.clone(), false).await?);

@@ -1,20 +1,25 @@
-//! Renames and splits shoots after the owner has renamed a job's folder, or dragged photos into another job.
+//! Renames, splits and merges shoots after the owner has moved photos. `safelight_folders::jobs` decides how.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, Signal, timing};
 use safelight_engine::names::normal_name;
 use safelight_engine::tasks::{Job, Next, Worker};
-use safelight_folders::tree::{Edits, is_frame};
+use safelight_folders::jobs::regrouping::{
+    Disturbed, Mismatch, Transfer, TransferKind, is_named_by_folder, relabel,
+};
+use safelight_folders::jobs::reunion::LastPhotos;
+use safelight_folders::jobs::shoots::Shoot;
+use safelight_folders::tree::{Path, Tree};
 use safelight_library::checkout::folder::Folder;
-use safelight_library::folders::regrouping::{Regrouping, names_for, regroupings, relabel, shoots_in};
+use safelight_library::folders::stored_shoots::{StoredShoots, shoot_of};
 use safelight_library::ingest::shoot_name;
-use safelight_library::layout::{Members, names};
-use safelight_library::listing::{Listing, shown};
-use safelight_library::shoots::{ShootView, list_shoots, shoot_called, shoot_named, title};
-use safelight_proto::id::Hash;
+use safelight_library::layout::{members_of, names};
+use safelight_library::listing::Listing;
+use safelight_library::moments;
+use safelight_library::shoots::{list_shoots, shoot_called, title};
 
 use super::{Move, Part, ShootMove};
 use crate::app::App;
@@ -29,33 +34,27 @@ impl Worker for ShootsFollowFolders {
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
-        let library = &self.0.library;
         let mut is_done = true;
-        for folder in Folder::all(library) {
-            let state = folder.with(|folder| Ok(folder.store().folder(folder.id)?)).await?;
-            let disturbed = state.map(|state| state.disturbed_shoots).unwrap_or_default();
+        for folder in Folder::all(&self.0.library) {
+            let revision = folder.revision();
+            let disturbed = folder.with(Folder::disturbed_shoots).await?;
             if disturbed.is_empty() {
                 continue;
             }
             // Lightroom moves a job file by file, which would look like a split until it is done.
-            if folder.watch_state().new_files > 0 {
+            if folder.has_pending_photos() {
                 is_done = false;
                 continue;
             }
-            let before = folder.with(Folder::census).await?;
-            match follow(&self.0, &folder, &disturbed).await {
+            let has_followed = match follow(&self.0, &folder, &disturbed).await {
                 // An earlier move waits for other places, which takes days on a trip.
                 Err(failure) if ["still-moving", "in-both"].contains(&failure.code.as_str()) => {
                     return Ok(Next::Within(timing().max_pause));
                 }
                 followed => followed?,
-            }
-            // If the records have changed meanwhile, more photos may have moved.
-            if Arc::ptr_eq(&before, &folder.with(Folder::census).await?) {
-                folder.with(move |folder| forget(folder, &disturbed)).await?;
-            } else {
-                is_done = false;
-            }
+            };
+            is_done &= has_followed
+                && folder.with(move |folder| folder.note_regrouped(&disturbed, revision)).await?;
         }
         Ok(Next::unless(is_done))
     }
@@ -65,106 +64,103 @@ impl Worker for ShootsFollowFolders {
     }
 }
 
-/// Blocks.
-fn forget(folder: &Folder, done: &BTreeMap<String, bool>) -> Result<(), Failure> {
-    let store = folder.store();
-    Ok(store.change_folder(folder.id, &Edits::new(), |state| {
-        state.disturbed_shoots.retain(|shoot, _| !done.contains_key(shoot))
-    })?)
-}
-
-async fn follow(app: &Arc<App>, folder: &Folder, disturbed: &BTreeMap<String, bool>) -> Result<(), Failure> {
+/// Returns false if a job that has left may still be arriving in another folder.
+async fn follow(app: &Arc<App>, folder: &Folder, disturbed: &Disturbed) -> Result<bool, Failure> {
     let engine = &app.engine;
-    for shoot in list_shoots(engine).await? {
-        let own = names(engine, &shoot);
+    let library = StoredShoots { engine, drive: None };
+    let mut is_done = true;
+    // The journal tells which photos left last.
+    moments::written(&app.library).await;
+    for listed in list_shoots(engine).await? {
+        let own = names(engine, &listed);
         if !disturbed.keys().any(|name| own.contains(&normal_name(name))) {
             continue;
         }
-        // Records keep the name that the shoot had. One that the owner has given it since stays.
-        let was_named =
-            disturbed.iter().any(|(name, was_named)| *was_named && normal_name(name) == title(&shoot));
-        let listing = Listing::of(engine, &shoot, Vec::new()).await?;
-        // The shoot of a card has the name that the owner typed, and its folder was named after that.
-        let is_from_folder = listing
-            .files(shown(&shoot))
-            .all(|file| !is_frame(file.path) || !file.entry().details.is_from_card);
-        let members = Members::of(engine, &shoot, &listing);
-        for regrouping in
-            folder.with(move |folder| regroupings(folder, &members, was_named && is_from_folder)).await?
-        {
-            carry_out(app, folder, &shoot, regrouping).await?;
+        // The shoot before this one may have given it files, or taken it over.
+        let Some(view) = shoot_called(engine, &title(&listed)).await? else { continue };
+        let listing = Listing::of(engine, &view, Vec::new()).await?;
+        let shoot = shoot_of(engine, &view, &listing);
+        let members = members_of(engine, &view, &listing).await?;
+        let read = move |folder: &Folder| {
+            let part = folder.part_of(&shoot, &members)?;
+            Ok((shoot, part, folder.last_photos(&members)?))
+        };
+        let (shoot, part, last) = folder.with(read).await?;
+        let is_named_by_folder = is_named_by_folder(&shoot, disturbed);
+        let mismatches = Mismatch::all(&part, &shoot.names, is_named_by_folder);
+        for mismatch in &mismatches {
+            let in_job = records_in(folder, mismatch.job()).await?;
+            let transfer = mismatch.transfer(&shoot, &in_job, &library).await?;
+            let into = carry_out(app, transfer).await?;
+            note_shoot(folder, mismatch.job().clone(), shoot.names.clone(), into).await?;
+        }
+        if let Some(last) = last.filter(|_| mismatches.is_empty()) {
+            is_done &= reunite(app, &shoot, is_named_by_folder, &last).await?;
         }
     }
-    Ok(())
+    Ok(is_done)
 }
 
-async fn carry_out(
+/// Looks for the job of `shoot` in this computer's folders. Returns false if it may still be arriving in one.
+async fn reunite(
     app: &Arc<App>,
-    folder: &Folder,
-    shoot: &ShootView,
-    regrouping: Regrouping,
-) -> Result<(), Failure> {
-    let engine = &app.engine;
-    let former = names(engine, shoot);
-    let (job, how, photos) = match regrouping {
-        Regrouping::Rename { job } => (job, Move::Rename, None),
-        Regrouping::Split { job, photos } => (job, Move::Split(Part::default()), Some(photos)),
-    };
-    let all = list_shoots(engine).await?;
-    let within = job.clone();
-    let residents = folder.with(move |folder| shoots_in(folder, &within)).await?;
-    let is_resident = |other: &&ShootView| {
-        other.ids != shoot.ids
-            && residents.iter().any(|name| names(engine, other).contains(&normal_name(name)))
-    };
-    let existing = residents.iter().filter_map(|name| shoot_named(&all, name)).chain(&all).find(is_resident);
-    let (into, how) = match existing.filter(|_| photos.is_some()) {
-        Some(existing) => (title(existing), how),
-        None => {
-            let Some((name, is_known)) = name_for(app, &job, shoot, &all).await? else { return Ok(()) };
-            (name, if is_known && photos.is_none() { Move::Merge } else { how })
+    shoot: &Shoot,
+    is_named_by_folder: bool,
+    last: &LastPhotos,
+) -> Result<bool, Failure> {
+    let library = StoredShoots { engine: &app.engine, drive: None };
+    let mut folders = Folder::all(&app.library);
+    folders.retain(Folder::has_jobs);
+    if folders.iter().any(Folder::has_pending_photos) {
+        return Ok(false);
+    }
+    for folder in folders {
+        let contents = last.0.clone();
+        let records = folder.with(move |folder| folder.recorded_with(&contents)).await?;
+        let Some(job) = last.job_with_all(&records) else { continue };
+        let in_job = records_in(&folder, &job).await?;
+        if let Some(reunion) = last.reunion(shoot, is_named_by_folder, &job, &in_job, &library).await? {
+            let into = match reunion.transfer {
+                Some(transfer) => carry_out(app, transfer).await?,
+                None => shoot.title.clone(),
+            };
+            return note_shoot(&folder, job, reunion.former, into).await.map(|()| true);
         }
+    }
+    Ok(true)
+}
+
+async fn records_in(folder: &Folder, job: &Path) -> Result<Tree, Failure> {
+    let job = job.clone();
+    folder.with(move |folder| folder.recorded_below(&job)).await
+}
+
+/// Returns the shoot that the files go to. They stay where they are if the folder's name is not valid for a shoot.
+async fn carry_out(app: &Arc<App>, Transfer { from, into, kind }: Transfer) -> Result<String, Failure> {
+    let Ok(into) = shoot_name(&into) else { return Ok(into) };
+    let (how, photos) = match kind {
+        TransferKind::Rename => (Move::Rename, None),
+        TransferKind::Merge => (Move::Merge, None),
+        TransferKind::Split(photos) => (Move::Split(Part::default()), Some(photos)),
     };
     let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
-    let request = ShootMove { shoot: title(shoot), into: into.clone(), how };
-    request.move_files(app, photos, &reporter).await?;
-    note_new_shoot(app, folder, job, former, into).await
+    ShootMove { shoot: from, into: into.clone(), how }.move_files(app, photos, &reporter).await?;
+    Ok(into)
 }
 
-/// The first name for `job` that is free, or whose shoot is the same job; and which of the two. Another studio may have found the
-/// job under its new name first.
-async fn name_for(
-    app: &App,
-    job: &[u8],
-    shoot: &ShootView,
-    all: &[ShootView],
-) -> Result<Option<(String, bool)>, Failure> {
-    let own = photos_of(app, shoot).await?;
-    for name in names_for(job) {
-        let Some(other) = shoot_named(all, &name) else {
-            return Ok(shoot_name(&name).ok().map(|name| (name, false)));
-        };
-        let theirs = photos_of(app, other).await?;
-        if other.ids != shoot.ids && 2 * own.intersection(&theirs).count() > own.len().max(theirs.len()) {
-            return Ok(Some((title(other), true)));
-        }
-    }
-    Ok(None)
-}
-
-async fn photos_of(app: &App, shoot: &ShootView) -> Result<BTreeSet<Hash>, Failure> {
-    let listing = Listing::of(&app.engine, shoot, Vec::new()).await?;
-    Ok(listing.files(shown(shoot)).filter(|file| is_frame(file.path)).map(|file| file.entry().hash).collect())
-}
-
-async fn note_new_shoot(
-    app: &App,
+/// Records that the files of the `former` shoots in `job` belong to the shoot `name`.
+async fn note_shoot(
     folder: &Folder,
-    job: Vec<u8>,
+    job: Path,
     former: BTreeSet<String>,
     name: String,
 ) -> Result<(), Failure> {
-    let Some(shoot) = shoot_called(&app.engine, &name).await? else { return Ok(()) };
-    let members = Members::of(&app.engine, &shoot, &Listing::of(&app.engine, &shoot, Vec::new()).await?);
-    folder.with(move |folder| relabel(folder, &job, &former, &name, &members)).await
+    let engine = &folder.library.engine;
+    let Some(shoot) = shoot_called(engine, &name).await? else { return Ok(()) };
+    let members = members_of(engine, &shoot, &Listing::of(engine, &shoot, Vec::new()).await?).await?;
+    let record = move |folder: &Folder| {
+        let _alone = folder.lock();
+        folder.record(&relabel(&folder.recorded_below(&job)?, &former, &name, &members))
+    };
+    folder.with(record).await
 }

@@ -115,6 +115,8 @@ impl ShootMove {
     ) -> Result<Outcome<ShootMoveDoc>, Failure> {
         studio_only(&app.engine, "move photos between shoots")?;
         app.engine.home.take_photos()?;
+        // Shoots also follow their folders unasked. A command waits for that instead of failing with `StillMoving`.
+        let _alone = app.moving_files.lock().await;
         let waiting = pending::finish(&app.engine).await?;
         measure_deleted(&app.engine).await?;
         let (from, known) = self.ends(&list_shoots(&app.engine).await?)?;

@@ -11,7 +11,7 @@ use safelight_library::checkout::folder::Folder;
 use safelight_library::checkout::{Checkout, Manner};
 use safelight_library::folders::back;
 use safelight_library::folders::free::free;
-use safelight_library::layout::Members;
+use safelight_library::layout::members_of;
 use safelight_proto::journal::Presence;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -139,7 +139,7 @@ async fn copies_of(
     is_going: impl Fn(&RollId, u32) -> bool,
 ) -> Result<back::Chosen, Failure> {
     let listing = Listing::of(&app.engine, shoot, Vec::new()).await?;
-    let members = Members::of(&app.engine, shoot, &listing);
+    let members = members_of(&app.engine, shoot, &listing).await?;
     let (going, staying): (Vec<_>, Vec<_>) = listing
         .files(shown(shoot))
         .partition(|file| file.places.iter().all(|place| is_going(&place.roll, place.number)));

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_common::units::{counted, sample};
 use safelight_common::{Failure, Notice, notice};
+use safelight_folders::jobs::guests::Guest;
 use safelight_folders::tree::parent;
 use safelight_library::checkout::account::text;
 use safelight_library::checkout::folder::Folder;
 use safelight_library::folders::namesakes::job_folders;
-use safelight_library::folders::other_jobs::{Guest, folders_of_two_shoots, guests_elsewhere, guests_in};
-use safelight_library::layout::Members;
+use safelight_library::folders::other_jobs::{folders_of_two_shoots, guests_elsewhere, guests_in};
+use safelight_library::layout::members_of;
 use safelight_library::listing::{Listing, shown};
 use safelight_library::shoots::{ShootView, title};
 
@@ -25,7 +26,7 @@ pub(super) async fn guests(
     is_whole_shoot: bool,
 ) -> Result<Vec<Guest>, Failure> {
     let listing = Listing::of(&app.engine, shoot, Vec::new()).await?;
-    let members = Members::of(&app.engine, shoot, &listing);
+    let members = members_of(&app.engine, shoot, &listing).await?;
     let mut guests = Vec::new();
     for folder in Folder::all(&app.library) {
         // Photos may have been dragged a moment ago.

@@ -8,6 +8,7 @@ use safelight_common::units::quoted;
 use safelight_common::{Failure, Reporter};
 use safelight_core::safety::{self, Action, Cause, DriveCheck, Release};
 use safelight_engine::workers::drives;
+use safelight_folders::jobs::shoots::Members;
 use safelight_library::Library;
 use safelight_library::checkout::account::text;
 use safelight_library::checkout::error::WorkingError;
@@ -17,13 +18,13 @@ use safelight_library::folders::back::Chosen;
 use safelight_library::folders::free::{FreedDoc, free};
 use safelight_library::folders::other_jobs::guests_in;
 use safelight_library::ingest::card::{needed_silent, reliance};
-use safelight_library::layout::Members;
+use safelight_library::layout::members_of;
 use safelight_library::listing::Listing;
 use safelight_library::shoots::{ShootView, find_shoot, list_shoots, title};
 use safelight_proto::journal::Presence;
 
 pub(super) async fn members(library: &Library, shoot: &ShootView) -> Result<Members, Failure> {
-    Ok(Members::of(&library.engine, shoot, &Listing::of(&library.engine, shoot, Vec::new()).await?))
+    members_of(&library.engine, shoot, &Listing::of(&library.engine, shoot, Vec::new()).await?).await
 }
 
 const CATCHING_UP: Duration = Duration::from_secs(10);

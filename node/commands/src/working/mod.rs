@@ -28,7 +28,7 @@ use safelight_library::folders::removed_catalogs::restore_removed_catalogs;
 use safelight_library::folders::sorting::await_sorting;
 use safelight_library::folders::succession::{fill_from_former, tell_of_other_studios};
 use safelight_library::folders::twins::await_later_saves;
-use safelight_library::layout::Members;
+use safelight_library::layout::members_of;
 use safelight_library::listing::as_of::AsOf;
 use safelight_library::listing::{Listing, shown};
 use safelight_library::moments;
@@ -349,13 +349,13 @@ async fn restore_shoot(folder: &Folder, text: &str, reporter: &Reporter) -> Resu
     let engine = &folder.library.engine;
     let shoot = guess_shoot(&list_shoots(engine).await?, text)?;
     let listing = Listing::of(engine, &shoot, Vec::new()).await?;
-    let members = Members::of(engine, &shoot, &listing);
+    let members = members_of(engine, &shoot, &listing).await?;
     let checkout = match begin_refill(folder, Manner::Asked, reporter).await {
         Ok(checkout) => checkout,
         Err(failed) => return Ok(*failed),
     };
     safelight_library::journal::read_new(engine).await?;
-    await_sorting(folder, members.clone()).await?;
+    let members = await_sorting(folder, members).await?;
     let chosen: Chosen = Arc::new(move |_, item| {
         item.file().is_some_and(|file| {
             members.has(file) || (file.presence == Presence::Missing && members.is_named_by(file))

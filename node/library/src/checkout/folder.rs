@@ -1,7 +1,6 @@
 //! One folder of this computer: working, watched or imported. Its methods block.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -14,14 +13,13 @@ use safelight_folders::exclude::Exclusions;
 use safelight_folders::lineage::Author;
 use safelight_folders::names::NameRules;
 use safelight_folders::scan::{Scan, Scope, scan};
-use safelight_folders::tree::{Edits, Tree, parent};
+use safelight_folders::tree::{Edits, parent};
 use safelight_folders::wanted::on_another_drive;
 use safelight_folders::whereabouts::{DriveId, Identity, Sameness};
 use safelight_platform::device::{has_windows_names, keeps_change_times};
 use safelight_platform::fs::access::is_closed_for_privacy;
 use safelight_platform::path::real;
 use safelight_proto::id::HistoryId;
-use safelight_proto::journal::{Item, Presence};
 use safelight_store::Store;
 use safelight_store::db::backlog::Inlet;
 use safelight_store::db::folders::{FolderId, FolderState, Place};
@@ -34,9 +32,6 @@ use crate::context::Library;
 use crate::walk::why_unreadable;
 use crate::watches::{FormerDrive, Shared, WatchSettings, WatchTarget};
 
-/// A folder is known by so many files, which are spread over its first records.
-const PROBES: usize = 32;
-const PROBED_RECORDS: usize = 4096;
 /// When a folder was last seen is written down once an hour.
 pub(crate) const SEEN_MS: u64 = 3600 * 1000;
 
@@ -105,6 +100,13 @@ impl Folder {
         working_folder(self.store()).is_some_and(|working| working == self.path)
     }
 
+    /// Whether each job in the folder is a shoot. Otherwise all its files go to one shoot.
+    pub fn has_jobs(&self) -> bool {
+        let watched = WatchSettings::of(self.store()).folders;
+        self.is_working()
+            || !watched.iter().any(|one| one.path.as_path() == self.path && !one.shoot_per_folder)
+    }
+
     fn unless_working(&self) -> Option<&Path> {
         (!self.is_working()).then_some(&self.path)
     }
@@ -128,23 +130,6 @@ impl Folder {
         }
     }
 
-    pub fn recorded(&self, wanted: impl FnMut(&[u8], &Item) -> bool) -> Result<Tree, Failure> {
-        self.state()?;
-        Ok(self.store().recorded(self.id, wanted)?)
-    }
-
-    /// The records in `top` and its subfolders, at a cost that grows with those alone.
-    pub fn recorded_below(&self, top: &[u8]) -> Result<Tree, Failure> {
-        let mut tree = Tree::new();
-        let mut queue = vec![top.to_vec()];
-        while let Some(within) = queue.pop() {
-            let (recorded, below) = self.store().recorded_in(self.id, &within)?;
-            tree.extend(recorded);
-            queue.extend(below);
-        }
-        Ok(tree)
-    }
-
     /// Whether damaged files wait for an answer. Never blocks.
     pub fn holds_damage(&self) -> bool {
         !self.shared.held.lock().is_empty()
@@ -157,8 +142,8 @@ impl Folder {
 
     /// Changes tree and state, durably. A moment follows.
     pub fn change(&self, edits: &Edits, change: impl Fn(&mut FolderState)) -> Result<(), Failure> {
-        self.store().change_folder(self.id, edits, change)?;
-        *self.shared.census.lock() = None;
+        self.recounting(edits, || Ok(self.store().change_folder(self.id, edits, change)?))?;
+        self.shared.revision.fetch_add(1, Ordering::Relaxed);
         self.shared.touched.lock().extend(edits.keys().map(|path| parent(path).to_vec()));
         self.shared.wake.notify_one();
         self.library.watches.recorded.raise();
@@ -317,20 +302,6 @@ impl Folder {
     /// See [`last_top`].
     pub(crate) fn last_top(&self) -> PathBuf {
         last_top(self.store(), &self.path)
-    }
-
-    pub(crate) fn probes(&self) -> Result<Tree, Failure> {
-        let mut first = Vec::new();
-        self.store().each_record(self.id, |path, item| {
-            first.extend(
-                item.file()
-                    .is_some_and(|file| file.presence == Presence::There)
-                    .then(|| (path.to_vec(), item)),
-            );
-            if first.len() < PROBED_RECORDS { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        })?;
-        let step = first.len() / PROBES + 1;
-        Ok(first.into_iter().step_by(step).collect())
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use safelight_common::Failure;
-use safelight_folders::history::History;
+use safelight_folders::history::{History, Keys};
 use safelight_folders::later_saves::{Past, Side, Sighting, differences, later_saves};
 use safelight_folders::lineage::id;
 use safelight_folders::merge::{self, contents_to_trace, inherit, take_over};
@@ -12,7 +12,6 @@ use safelight_folders::view::{confined, latest};
 use safelight_proto::id::HistoryId;
 use safelight_proto::journal::{FileItem, Item};
 use safelight_store::db::folders::FolderState;
-use safelight_store::db::jobs::Keys;
 
 use super::folder::Folder;
 use super::timelines::Timelines;

@@ -7,6 +7,8 @@ use std::sync::Arc;
 use safelight_common::Failure;
 use safelight_core::files::is_litter;
 use safelight_core::files::proof::Proof;
+use safelight_folders::jobs::layout::Layout;
+use safelight_folders::jobs::shoots::Members;
 use safelight_folders::tree::{files, parent};
 use safelight_folders::wanted::{Job, Offer, Source, follow};
 use safelight_platform::path::real;
@@ -21,7 +23,7 @@ use super::staging::PATIENCE;
 use super::{Checkout, Manner};
 use crate::catalogs::wait_for_catalogs;
 use crate::context::Library;
-use crate::layout::{Layout, Members};
+use crate::layout::{members_of, read_layout};
 use crate::listing::kind::Kind;
 use crate::listing::{Listed, Listing, shown};
 use crate::naming::Rules;
@@ -71,7 +73,9 @@ impl Checkout {
             let listing =
                 Listing::of(engine, &shoot, wait_for_catalogs(engine, &shoot.rolls, &self.reporter).await?)
                     .await?;
-            let job = folder.with(move |folder| job_of(folder, &shoot, &listing, &part, &rules)).await?;
+            let members = members_of(engine, &shoot, &listing).await?;
+            let job =
+                folder.with(move |folder| job_of(folder, &shoot, &listing, members, &part, &rules)).await?;
             let stems = job.sources.iter().flat_map(|source| &source.groups).map(|(stem, _)| stem);
             let within: BTreeSet<_> = job.own.keys().chain(stems).map(|path| parent(path).to_vec()).collect();
             let done = self
@@ -88,29 +92,29 @@ fn job_of(
     folder: &Folder,
     shoot: &ShootView,
     listing: &Listing,
+    members: Members,
     part: &Part,
     rules: &Rules,
 ) -> Result<Job, Failure> {
     let engine = &folder.library.engine;
-    let (members, listed) =
-        (Members::of(engine, shoot, listing), Vec::from_iter(listing.files(shown(shoot))));
+    let listed = Vec::from_iter(listing.files(shown(shoot)));
     let own = folder.recorded(|_, item| {
         members.has_item(item) || item.file().is_some_and(|file| members.is_named_by(file))
     })?;
     let mut layout = if matches!(part, Part::Card(_)) {
         Layout::default()
     } else {
-        Layout::read(folder.store(), &members)?
+        read_layout(folder.store(), &members)?
     };
     let is_in_folders = files(&own).next().is_some() || layout.trees.iter().any(|(_, tree)| !tree.is_empty());
     let others = layout
-        .trees
-        .drain(..)
+        .take_current()
+        .into_iter()
         .filter(|(history, _)| (history.studio, &history.folder) != (engine.me, &history_path(&folder.path)));
     let mut job = Job::new(own, others.map(|(_, tree)| tree).collect(), matches!(part, Part::All));
     if job.is_asked {
         let latest = listed.iter().filter(|file| !file.is_earlier).map(|file| file.entry().hash);
-        job.add_put_away(std::mem::take(&mut layout.put_away), &latest.collect());
+        job.add_put_away(layout.take_put_away(), &latest.collect());
     }
 
     let mut saved_over: HashMap<(Vec<u8>, Hash), Vec<Hash>> = HashMap::new();
@@ -118,7 +122,10 @@ fn job_of(
         saved_over.entry((file.latest_path(), last)).or_default().push(file.entry().hash);
     }
     let is_wished = |file: &Listed<'_>| {
-        let (is_new, is_edit) = (!(is_in_folders && layout.has_had(file)), file.entry().details.is_edit);
+        let (is_new, is_edit) = (
+            !(is_in_folders && layout.has_had(file.entry().hash, &file.latest_path())),
+            file.entry().details.is_edit,
+        );
         match part {
             Part::Card(contents) => file.version_of.is_none() && contents.contains(&file.entry().hash),
             // An edit comes by the moment of its folder, which says where it lies.

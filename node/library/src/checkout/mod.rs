@@ -15,6 +15,7 @@ pub(crate) mod inherit;
 pub mod job;
 pub mod origins;
 pub(crate) mod place;
+mod records;
 pub mod staging;
 pub(crate) mod timelines;
 pub mod writer;

@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_common::Failure;
-use safelight_folders::history::History;
+use safelight_folders::history::{History, Keys};
 use safelight_folders::merge::Timeline;
 use safelight_proto::id::{Hash, HistoryId};
-use safelight_store::db::jobs::Keys;
 
 use super::folder::Folder;
 use super::origins::own_history;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use safelight_common::{Content, Failure, blocking};
 use safelight_folders::checkout::{Present, Refusal, Wish};
+use safelight_folders::jobs::shoots::Holder;
 use safelight_folders::tree::{Path, Tree, file_at, files, on_disk, package, parent};
 use safelight_folders::wanted;
 use safelight_proto::id::Hash;
@@ -179,10 +180,10 @@ async fn store_as_latest(
     for (path, file, undone) in files {
         // The shoot may have another name by now.
         let shoots = shoots_with(&folder.library.engine, Content::of_item(file)).await?;
-        let Some((shoot, _)) = shoots
+        let Some(Holder { shoot, .. }) = shoots
             .iter()
-            .find(|(shoot, _)| *shoot == file.shoot)
-            .or(shoots.first().filter(|first| shoots.iter().all(|other| other.0 == first.0)))
+            .find(|holder| holder.shoot == file.shoot)
+            .or(shoots.first().filter(|first| shoots.iter().all(|other| other.shoot == first.shoot)))
         else {
             continue;
         };

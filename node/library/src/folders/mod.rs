@@ -17,6 +17,7 @@ pub mod refill;
 pub mod regrouping;
 pub mod removed_catalogs;
 pub mod sorting;
+pub mod stored_shoots;
 pub mod succession;
 pub mod twins;
 

@@ -5,16 +5,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use safelight_common::Failure;
+use safelight_folders::jobs::names::is_named_after;
+use safelight_folders::jobs::shoots::Members;
 use safelight_folders::tree::{Tree, ancestors, files, is_frame, join, parent, path_of};
 use safelight_proto::id::{Hash, NodeId};
 use safelight_proto::journal::Presence;
 
-use super::other_jobs::{is_named_after, part_in};
+use super::other_jobs::part_in;
 use crate::checkout::account::text;
 use crate::checkout::folder::Folder;
 use crate::checkout::origins::history_path;
 use crate::context::Library;
-use crate::layout::{Layout, Members};
+use crate::layout::read_layout;
 use crate::listing::Listed;
 use crate::store::with_store;
 
@@ -50,7 +52,7 @@ pub async fn job_folders(
     listed: &[Listed<'_>],
 ) -> Result<Vec<String>, Failure> {
     let members = shoot.clone();
-    let layout = with_store(&library.engine, move |store| Layout::read(store, &members)).await?;
+    let layout = with_store(&library.engine, move |store| read_layout(store, &members)).await?;
     let mut all = Vec::new();
     for (history, tree) in &layout.trees {
         all.extend(parts(history.studio, &history.folder, tree, &shoot.names));
@@ -61,7 +63,9 @@ pub async fn job_folders(
         let tree = folder.with(move |folder| part_in(folder, &members)).await?;
         all.extend(parts(library.engine.me, &history_path(&folder.path), &tree, &shoot.names));
     }
-    let never_in_folder = listed.iter().filter(|file| is_frame(file.path) && !layout.has_had(file));
+    let never_in_folder = listed
+        .iter()
+        .filter(|file| is_frame(file.path) && !layout.has_had(file.entry().hash, &file.latest_path()));
     let mut loose = Vec::from_iter(never_in_folder.map(Listed::entry));
     loose.retain(|entry| all.iter().all(|part| !part.hashes.contains(&entry.hash)));
     let first_ns = loose.iter().filter_map(|entry| entry.modified_ns).min();

@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 use safelight_common::units::{quoted, sample};
 use safelight_common::{Failure, Reporter, Step, notice};
 use safelight_core::files::Rank;
+use safelight_folders::jobs::shoots::Members;
 use safelight_folders::tree::{
     Path, Tree, is_leaving, is_missing, is_within, on_disk, package, parent, path_of,
 };
@@ -21,7 +22,6 @@ use crate::checkout::account::{CopiedDoc, tell_of_damaged, text};
 use crate::checkout::folder::{Folder, author};
 use crate::checkout::origins::{former_working, inherited_damage};
 use crate::checkout::{Checkout, Manner};
-use crate::layout::Members;
 use crate::listing::as_of::AsOf;
 
 /// Ransomware may work on other files for an hour before it reaches the photos.

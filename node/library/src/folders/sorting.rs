@@ -6,11 +6,11 @@ use safelight_common::notice::public;
 use safelight_common::units::{counted, quoted, sample};
 use safelight_common::{Failure, Step, notice};
 use safelight_folders::checkout::Wish;
+use safelight_folders::jobs::shoots::Members;
 use safelight_folders::lineage::id;
 use safelight_folders::merge::{Side, sort_like};
-use safelight_folders::tree::{Tree, files, is_frame, is_leaving, is_tombstone, package, parent};
-use safelight_folders::view::latest;
-use safelight_proto::id::{Hash, NodeId};
+use safelight_folders::tree::{Tree, files, is_leaving, package, parent};
+use safelight_proto::id::NodeId;
 use safelight_proto::journal::Item;
 
 use crate::checkout::Checkout;
@@ -18,11 +18,12 @@ use crate::checkout::account::{Done, renamings, text};
 use crate::checkout::folder::Folder;
 use crate::checkout::origins::history_path;
 use crate::checkout::timelines::Timelines;
-use crate::layout::{Layout, Members};
+use crate::layout::read_layout;
 use crate::moments;
 
-/// Records the job's files as missing at their new paths, and as leaving at the old ones. A restore then moves them.
-pub async fn await_sorting(folder: &Folder, members: Members) -> Result<(), Failure> {
+/// Records the job's files as missing at their new paths, and as leaving at the old ones. A restore then moves them. Returns `members`
+/// with the files that were split off elsewhere, which move, too.
+pub async fn await_sorting(folder: &Folder, mut members: Members) -> Result<Members, Failure> {
     // The merge compares two histories, so this folder's has to be up to date.
     moments::written(&folder.library).await;
     let trusted = folder.library.engine.core.ask(|node| {
@@ -30,38 +31,31 @@ pub async fn await_sorting(folder: &Folder, members: Members) -> Result<(), Fail
         BTreeSet::from_iter(members.iter().map(|(id, _)| *id).filter(|id| !members.is_removed(id)))
     });
     let trusted = trusted.await?;
-    folder.with(move |folder| sort_like_others(folder, &members, &trusted)).await
+    folder.with(move |folder| sort_like_others(folder, &mut members, &trusted).map(|()| members)).await
 }
 
 /// Only the folders of `trusted` studios count: the last changes of a removed one may be a thief's. Blocks.
-fn sort_like_others(folder: &Folder, members: &Members, trusted: &BTreeSet<NodeId>) -> Result<(), Failure> {
+fn sort_like_others(
+    folder: &Folder,
+    members: &mut Members,
+    trusted: &BTreeSet<NodeId>,
+) -> Result<(), Failure> {
     let _alone = folder.lock();
-    let mut own = folder.recorded(|_, item| members.has_item(item))?;
+    let mut own = folder.recorded(|_, item| {
+        members.has_item(item) || item.file().is_some_and(|file| members.is_named_by(file))
+    })?;
+    let strays = files(&own).filter(|(_, file)| !members.has(file)).map(|(_, file)| file.hash).collect();
+    members.add_split_off(&own, &folder.store().keys_with(&strays)?);
+    own.retain(|_, item| members.has_item(item));
     if own.is_empty() {
         return Ok(());
     }
-    let this_folder = (folder.library.engine.me, &history_path(&folder.path));
-    let mut trees = Layout::read(folder.store(), members)?.trees;
-    let mut kept = BTreeMap::<NodeId, BTreeSet<Hash>>::new();
-    for (history, tree) in &trees {
-        let photos = files(tree).filter(|(key, _)| !is_tombstone(key) && is_frame(key));
-        let is_other = (history.studio, &history.folder) != this_folder;
-        kept.entry(history.studio)
-            .or_default()
-            .extend(photos.filter(|_| is_other).map(|(_, file)| file.hash));
-    }
-    trees.retain(|(history, _)| {
-        trusted.contains(&history.studio) && (history.studio, &history.folder) != this_folder
-    });
-
+    let layout = read_layout(folder.store(), members)?;
+    let mut trees = layout.into_merge_sources(folder.library.engine.me, &history_path(&folder.path));
+    trees.retain(|(history, _)| trusted.contains(&history.studio));
     let timelines = Timelines::read(folder, &members.contents.keys().copied().collect())?;
-    let others = Vec::from_iter(trees.into_iter().map(|(history, mut tree)| {
-        // A photo that is in another folder of that studio was moved there.
-        let has_moved =
-            |item: &Item| item.file().is_some_and(|file| kept[&history.studio].contains(&file.hash));
-        tree.retain(|key, item| !(is_tombstone(key) && has_moved(item)));
-        (latest(tree), timelines.of(history.id, u64::MAX))
-    }));
+    let others =
+        Vec::from_iter(trees.into_iter().map(|(history, tree)| (tree, timelines.of(history.id, u64::MAX))));
     let others = Vec::from_iter(others.iter().map(|(tree, timeline)| Side { tree, timeline }));
     let timeline = &timelines.own()?;
     // Files of other jobs may be in the way, so the merge is repeated until it has seen every folder that it changes.

@@ -10,6 +10,7 @@ use safelight_common::units::{counted, plain, sample};
 use safelight_common::{Content, Failure, Progress, Reporter, blocking, notice};
 use safelight_core::files::split;
 use safelight_engine::Engine;
+use safelight_folders::jobs::cards::{is_of_another_shoot, sessions};
 use safelight_platform::fs::times::modified_ns;
 use safelight_store::Store;
 use schemars::JsonSchema;
@@ -23,8 +24,6 @@ use crate::context::Library;
 use crate::listing::kind::Kind;
 use crate::lookup::locate::shoots_with;
 
-/// Photos that are this far apart may be of two jobs.
-const GAP_MS: i64 = 4 * 3600 * 1000;
 /// A card with more jobs than this is from a journey, and no split is offered.
 const MAX_JOBS: usize = 6;
 
@@ -68,8 +67,7 @@ pub(crate) fn new_jobs(store: &Store, mut photos: Vec<(i64, PathBuf)>) -> Vec<Ca
             until_ms: *until_ms,
         })
     };
-    let sessions = photos.chunk_by(|earlier, later| later.0.saturating_sub(earlier.0) < GAP_MS);
-    let jobs = Vec::from_iter(sessions.filter_map(job).take(MAX_JOBS + 1));
+    let jobs = Vec::from_iter(sessions(&photos).filter_map(job).take(MAX_JOBS + 1));
     if (2..=MAX_JOBS).contains(&jobs.len()) { jobs } else { Vec::new() }
 }
 
@@ -145,11 +143,9 @@ pub(super) async fn of_other_shoots(
                 Some(content) => shoots_with(engine, content).await?,
                 None => Vec::new(),
             };
-            let is_elsewhere = holders.iter().any(|(_, is_readable)| *is_readable)
-                && !(is_photo && holders.iter().any(|(name, _)| name == shoot));
-            match content.filter(|_| is_elsewhere) {
+            match content.filter(|_| is_of_another_shoot(&holders, shoot, is_photo)) {
                 Some(content) if matches!(stored.standing(content).await?, Standing::Sound(..)) => {
-                    shoots.extend(holders.into_iter().map(|(name, _)| name).filter(|_| is_photo));
+                    shoots.extend(holders.into_iter().map(|holder| holder.shoot).filter(|_| is_photo));
                     others.insert(source.path, content);
                 }
                 _ if at == 0 => break,

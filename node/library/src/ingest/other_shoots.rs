@@ -16,7 +16,7 @@ pub(super) async fn report(engine: &Arc<Engine>, own: &str, photos: Vec<Content>
     for photo in photos {
         // The card is stored by now, and a failed lookup must not fail it.
         let shoots = shoots_with(engine, photo).await.unwrap_or_default();
-        others.extend(shoots.into_iter().map(|(shoot, _)| shoot).filter(|shoot| shoot != own));
+        others.extend(shoots.into_iter().map(|holder| holder.shoot).filter(|shoot| shoot != own));
     }
     if !others.is_empty() {
         reporter.notice(notice!(

@@ -94,7 +94,7 @@ impl Folders {
                 }
             }
             // Repair commands take the whole folder, so faults on an inner drive are reported for the outer folder.
-            let damaged = share.damaged.as_deref().map(text);
+            let damaged = share.damaged.last().map(|path| text(path));
             let unreadable = log.unread.get(shoot).map(|path| text(path));
             if files > 0 || share.missing > 0 || damaged.is_some() || unreadable.is_some() {
                 parts.push(Part::new(first, files, share.missing, damaged, unreadable));

@@ -18,22 +18,39 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 #[derive(Default)]
 pub struct ChangeHints(sys::Listener);
 
-/// Where something has changed.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Changed {
-    /// Only files right in these folders below the top.
-    In(BTreeSet<PathBuf>),
-    Anywhere,
+/// Where something has changed. Paths are below the top, which has the empty one.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Changed {
+    /// Entries right in these folders.
+    pub folders: BTreeSet<PathBuf>,
+    /// Anything at or below these paths, where a folder came, went or was replaced.
+    pub trees: BTreeSet<PathBuf>,
 }
 
 impl Changed {
-    pub const NOWHERE: Self = Self::In(BTreeSet::new());
+    fn anywhere() -> Self {
+        Self::below(Path::new(""))
+    }
+
+    fn right_in(folder: &Path) -> Self {
+        Self { folders: [folder.to_owned()].into(), ..Self::default() }
+    }
+
+    fn below(tree: &Path) -> Self {
+        Self { trees: [tree.to_owned()].into(), ..Self::default() }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.folders.is_empty() && self.trees.is_empty()
+    }
+
+    pub fn is_anywhere(&self) -> bool {
+        self.trees.contains(Path::new(""))
+    }
 
     pub fn add(&mut self, other: Self) {
-        match (self, other) {
-            (Self::In(folders), Self::In(more)) => folders.extend(more),
-            (this, _) => *this = Self::Anywhere,
-        }
+        self.folders.extend(other.folders);
+        self.trees.extend(other.trees);
     }
 }
 
@@ -41,6 +58,12 @@ impl ChangeHints {
     /// Listens to `top`, a path without links, and to sorted folders below it. Returns whether it hears all. Blocks.
     pub fn listen<'a>(&self, top: &Path, below: impl DoubleEndedIterator<Item = &'a Path>) -> bool {
         self.0.listen(top, below)
+    }
+
+    /// Also listens to the folders that were `found`, and no longer to those that are `gone`. Returns whether it hears all that
+    /// were found. Blocks.
+    pub fn update(&self, top: &Path, found: &[&Path], gone: &BTreeSet<&Path>) -> bool {
+        self.0.update(top, found, gone)
     }
 
     /// What has changed since the last call.
@@ -57,7 +80,7 @@ impl ChangeHints {
     pub async fn changed(&self) -> Changed {
         loop {
             match self.take() {
-                nothing if nothing == Changed::NOWHERE => tokio::time::sleep(POLL_INTERVAL).await,
+                nothing if nothing.is_empty() => tokio::time::sleep(POLL_INTERVAL).await,
                 changed => return changed,
             }
         }

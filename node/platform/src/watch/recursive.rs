@@ -1,5 +1,6 @@
 //! Windows and macOS: one watch for a whole tree, by the `notify` crate.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,15 +24,15 @@ pub struct Listener {
 #[derive(Default)]
 struct Heard {
     folders: Folders,
-    changed: Option<Changed>,
+    changed: Changed,
     has_writes: bool,
 }
 
 impl Heard {
     fn note(&mut self, event: notify::Result<Event>) {
-        let changed = self.changed.get_or_insert(Changed::NOWHERE);
+        let changed = &mut self.changed;
         let Some(event) = event.ok().filter(|event| !event.need_rescan()) else {
-            return changed.add(Changed::Anywhere);
+            return changed.add(Changed::anywhere());
         };
         let came_or_went = match event.kind {
             EventKind::Access(_) => return,
@@ -41,8 +42,8 @@ impl Heard {
         for path in &event.paths {
             let more = self.folders.changed_by(path, came_or_went);
             let name = path.strip_prefix(&self.folders.top).ok().and_then(Path::file_name);
-            self.has_writes |= more != Changed::NOWHERE
-                && name.is_some_and(|name| !name.as_encoded_bytes().starts_with(b"."));
+            self.has_writes |=
+                !more.is_empty() && name.is_some_and(|name| !name.as_encoded_bytes().starts_with(b"."));
             changed.add(more);
         }
     }
@@ -68,9 +69,18 @@ impl Listener {
         hears_all
     }
 
+    pub fn update(&self, _top: &Path, found: &[&Path], gone: &BTreeSet<&Path>) -> bool {
+        let mut heard = self.heard.lock();
+        for folder in gone {
+            heard.folders.below.remove(*folder);
+        }
+        heard.folders.below.extend(found.iter().map(|folder| folder.to_path_buf()));
+        true
+    }
+
     pub fn take(&self) -> Changed {
         let mut heard = self.heard.lock();
         self.has_writes.fetch_or(std::mem::take(&mut heard.has_writes), Ordering::Relaxed);
-        heard.changed.take().unwrap_or(Changed::NOWHERE)
+        std::mem::take(&mut heard.changed)
     }
 }

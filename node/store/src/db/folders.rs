@@ -6,6 +6,7 @@ use std::path::Path;
 
 use redb::{ReadableTable, TableDefinition, WriteTransaction};
 use safelight_common::RawPath;
+use safelight_folders::jobs::regrouping::Disturbed;
 use safelight_folders::scan::Recorded;
 use safelight_folders::tree::{Edits, Tree, join, published};
 use safelight_folders::whereabouts::DriveId;
@@ -79,10 +80,9 @@ pub struct FolderState {
     /// For a folder on a share, the digests of the other studios' folders that have the same files.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub same_on_share: BTreeSet<[u8; 32]>,
-    /// The shoots whose photos have moved between its subfolders, and that have yet to follow. Each says whether they came from a
-    /// folder that was named like it.
+    /// The shoots whose photos have moved or left, and that have yet to follow.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub disturbed_shoots: BTreeMap<String, bool>,
+    pub disturbed_shoots: Disturbed,
 }
 
 impl FolderState {
@@ -167,6 +167,20 @@ impl Store {
                 }
             }
             Ok((tree.into_iter().collect(), below))
+        })
+    }
+
+    /// The records that have these keys.
+    pub fn recorded_at(&self, id: FolderId, keys: &[&[u8]]) -> Result<Tree> {
+        self.db.read(|read| {
+            let mut tree = Tree::new();
+            let Some(table) = optional(read, TREES)? else { return Ok(tree) };
+            for key in keys {
+                if let Some(row) = table.get(&id.row(key)[..])? {
+                    tree.extend(item(row.value())?.map(|item| (key.to_vec(), item)));
+                }
+            }
+            Ok(tree)
         })
     }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
-use safelight_folders::history::order;
+use safelight_folders::history::{Keys, order};
 use safelight_folders::tree::path_of;
 use safelight_proto::id::{Hash, HistoryId};
 use safelight_proto::journal::Item;
@@ -15,12 +15,6 @@ use super::{Result, Store, collect, optional};
 const CONTENTS: TableDefinition<&[u8], ()> = TableDefinition::new("journal contents");
 /// How many changes have named each shoot.
 const SHOOTS: TableDefinition<&str, u64> = TableDefinition::new("journal shoots");
-
-/// What a key has had, by the ids of moments in their order.
-pub type Past = Vec<(u64, Option<Item>)>;
-
-/// The pasts of some keys, by history.
-pub type Keys = BTreeMap<HistoryId, BTreeMap<Vec<u8>, Past>>;
 
 pub(super) struct JobIndex<'a> {
     contents: Table<'a, &'static [u8], ()>,

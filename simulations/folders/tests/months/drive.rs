@@ -197,7 +197,7 @@ impl Drive {
         }
     }
 
-    fn move_folder(&mut self, from: &[u8], to: &[u8], truth: &mut Truth) -> Option<()> {
+    pub fn move_folder(&mut self, from: &[u8], to: &[u8], truth: &mut Truth) -> Option<()> {
         let mut after = self.clone();
         let moved = Vec::from_iter(after.nodes.extract_if(.., |path, _| is_within(path, from)));
         after.make_folders(parent(to))?;
@@ -215,7 +215,10 @@ impl Drive {
 
 /// A content that nobody has had. Its length tells it from others, as a drive without a time of change needs.
 pub fn new_file(truth: &mut Truth) -> FileItem {
-    let content = truth.tick();
+    file_of(truth.tick())
+}
+
+pub fn file_of(content: Content) -> FileItem {
     let stat = Stat {
         bytes: 1_000_000 + u64::from(content),
         modified_ns: i64::from(content) * 700_000_001,

@@ -3,6 +3,7 @@
 //! `SAFELIGHT_MONTHS=0..100000 cargo test --release -p folder-simulations` plays more of them.
 
 mod drive;
+mod jobs;
 mod merges;
 mod play;
 mod story;
@@ -11,11 +12,15 @@ mod writer;
 
 use folder_simulations::planted::{BUGS, awake};
 
+use crate::jobs::acts::{self, Act, Life};
 use crate::merges::play_trip;
 use crate::play::play;
 use crate::story::{Story, draw, draw_trip};
 
 const MONTHS: u64 = 1000;
+const JOB_ACTS: usize = 40;
+/// The laws after these are about jobs.
+const FOLDER_LAWS: usize = 13;
 
 /// The number of a law, and how it was broken.
 type Verdict<T = ()> = Result<T, (u8, String)>;
@@ -79,13 +84,58 @@ fn every_month_keeps_the_laws() {
 
 #[test]
 fn a_planted_bug_breaks_each_law_and_its_story_shrinks() {
-    assert_eq!(BUGS.len(), 13);
-    for (at, bug) in BUGS.iter().enumerate() {
+    for (at, bug) in BUGS.iter().enumerate().take(FOLDER_LAWS) {
         let number = at as u8 + 1;
         let found = awake(Some(at), || {
             (0..MONTHS).map(draw).find(|story| breaks(story, number)).map(|story| shrink(story, number))
         });
         let story = found.unwrap_or_else(|| panic!("{} was not found: {}", bug.name, bug.about));
         assert!(story.acts.len() < 20 && play(&story).is_ok(), "{}: {story:?}", bug.name);
+    }
+}
+
+/// Three of four months have two computers.
+fn life_of(seed: u64) -> Life {
+    if seed.is_multiple_of(4) { Life::OneLaptop } else { Life::DeskAndRoad }
+}
+
+/// The fewest acts of a month of jobs that break the same law as all of them, if they break one.
+fn broken_job_law(seed: u64) -> Option<(u8, Vec<Act>)> {
+    let broken = |acts: &[Act]| jobs::play(life_of(seed), acts).err().map(|(number, _)| number);
+    let mut acts = acts::draw(seed, JOB_ACTS);
+    let number = broken(&acts)?;
+    for at in (0..acts.len()).rev() {
+        let act = acts.remove(at);
+        if broken(&acts) != Some(number) {
+            acts.insert(at, act);
+        }
+    }
+    Some((number, acts))
+}
+
+#[test]
+fn every_job_stays_one_shoot_wherever_it_goes() {
+    let failures = seeds().filter_map(|seed| {
+        let (_, acts) = broken_job_law(seed)?;
+        Some(format!("seed {seed}: {:?}\n  {acts:?}", jobs::play(life_of(seed), &acts)))
+    });
+    let failures: Vec<String> = failures.take(12).collect();
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn a_planted_bug_breaks_each_law_of_jobs() {
+    assert_eq!(BUGS.len(), 18);
+    for (at, bug) in BUGS.iter().enumerate().skip(FOLDER_LAWS) {
+        let breaks = |seed: &u64| {
+            jobs::play(life_of(*seed), &acts::draw(*seed, JOB_ACTS))
+                .is_err_and(|(number, _)| usize::from(number) == at + 1)
+        };
+        assert!(
+            awake(Some(at), || (0..MONTHS).find(breaks)).is_some(),
+            "{} was not found: {}",
+            bug.name,
+            bug.about
+        );
     }
 }

@@ -22,17 +22,25 @@ pub fn sort(own: Side<'_>, theirs: Side<'_>) -> Edits {
     sort_like(own, &[theirs], &|_| true)
 }
 
+impl World {
+    pub fn timeline(&self, history: HistoryId, moment: u64) -> Timeline {
+        let moments = self.journal.moments(history, moment).enumerate();
+        Timeline::new(
+            moments.flat_map(|(step, changes)| {
+                changes.iter().map(move |(key, item)| (step, key, item.as_ref()))
+            }),
+        )
+    }
+}
+
 impl Studio {
     pub fn merge_with(&mut self, history: HistoryId, moment: u64, merge: Merge, world: &World) {
-        let timeline = |history, moment| {
-            let moments = world.journal.moments(history, moment).enumerate();
-            Timeline::new(moments.flat_map(|(step, changes)| {
-                changes.iter().map(move |(key, item)| (step, key, item.as_ref()))
-            }))
+        let own =
+            Side { tree: &self.home.tree, timeline: &world.timeline(self.home.history.id, self.home.head) };
+        let theirs = Side {
+            tree: &latest(world.journal.tree(history, moment)),
+            timeline: &world.timeline(history, moment),
         };
-        let own = Side { tree: &self.home.tree, timeline: &timeline(self.home.history.id, self.home.head) };
-        let theirs =
-            Side { tree: &latest(world.journal.tree(history, moment)), timeline: &timeline(history, moment) };
         let edits = merge(own, theirs);
         apply(&mut self.home.tree, edits);
     }

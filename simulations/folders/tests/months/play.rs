@@ -342,7 +342,7 @@ impl Desk {
     }
 }
 
-fn bring(studio: &mut Studio, job: &Job, mishap: &Mishap, world: &mut World) -> Verdict<bool> {
+pub fn bring(studio: &mut Studio, job: &Job, mishap: &Mishap, world: &mut World) -> Verdict<bool> {
     let rules = studio.rules();
     studio.check_out(|scan, facts| follow(scan, job, rules, facts), false, mishap, world)
 }

@@ -104,20 +104,20 @@ pub fn draw_trip(seed: u64) -> Trip {
     }
 }
 
-struct Dice(blake3::OutputReader);
+pub struct Dice(blake3::OutputReader);
 
 impl Dice {
-    fn new(seed: u64) -> Self {
+    pub fn new(seed: u64) -> Self {
         Self(blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof())
     }
 
-    fn below(&mut self, bound: usize) -> usize {
+    pub fn below(&mut self, bound: usize) -> usize {
         let mut bytes = [0; 2];
         self.0.fill(&mut bytes);
         usize::from(u16::from_le_bytes(bytes)) % bound
     }
 
-    fn one_in(&mut self, count: usize) -> bool {
+    pub fn one_in(&mut self, count: usize) -> bool {
         self.below(count) == 0
     }
 

@@ -10,9 +10,9 @@ use folder_simulations::history::{Histories, History, changes};
 use folder_simulations::lineage::Author;
 use folder_simulations::merge::inherit;
 use folder_simulations::names::NameRules;
-use folder_simulations::scan::{Scan, Scope, scan};
+use folder_simulations::scan::{Recorded, Scan, Scope, scan};
 use folder_simulations::settling::{Reading, Settling};
-use folder_simulations::snapshot::{Context, snapshot};
+use folder_simulations::snapshot::{Context, Snapshot, snapshot};
 use folder_simulations::tree::{Path, Tree, ancestors, apply, files, is_within, package, parent, published};
 use folder_simulations::view::latest;
 use folder_simulations::wanted::{on_another_drive, restore};
@@ -21,6 +21,8 @@ use safelight_proto::id::NodeId;
 use safelight_proto::journal::{FileItem, Item, Presence, Subject};
 
 use crate::drive::{Content, Drive, Truth, content_of};
+use crate::jobs::computer::JobState;
+use crate::jobs::library::Library;
 use crate::merges::packages;
 use crate::story::Mishap;
 use crate::writer::Hands;
@@ -39,6 +41,7 @@ pub struct World {
     pub stored: BTreeSet<Content>,
     pub unreadable: BTreeSet<Content>,
     pub journal: Histories,
+    pub library: Library,
     /// Every state that a package has had in a moment.
     pub package_states: BTreeSet<BTreeMap<Path, Content>>,
 }
@@ -63,7 +66,9 @@ pub struct Studio {
     pub years_ahead: i64,
     pub is_trusted: bool,
     pub held: BTreeSet<Path>,
-    settling: Settling,
+    pub settling: Settling,
+    /// `None` unless its files are given shoots.
+    pub jobs: Option<JobState>,
     run: u64,
 }
 
@@ -109,10 +114,22 @@ impl Studio {
     pub fn new((folds, is_coarse): (bool, bool), world: &mut World) -> Self {
         let run = world.truth.tick();
         let history = History::begin(NodeId([0; 32]), Subject::Working, b"/Photos".to_vec(), run.into());
+        Self::protecting(Drive { folds, is_coarse, born_ns: run.into(), ..Drive::default() }, history, world)
+    }
+
+    pub fn protecting(drive: Drive, history: History, world: &mut World) -> Self {
         let (tree, written, head, merged, years_ahead, is_trusted, held, settling) = Default::default();
-        let drive = Drive { folds, is_coarse, born_ns: run.into(), ..Drive::default() };
         let home = Home { tree, written, head, merged, history, born_ns: drive.born_ns };
-        Self { drive, home, years_ahead, is_trusted, held, settling, run: run.into() }
+        Self {
+            drive,
+            home,
+            years_ahead,
+            is_trusted,
+            held,
+            settling,
+            jobs: None,
+            run: world.truth.tick().into(),
+        }
     }
 
     pub fn restart(&mut self, world: &mut World) {
@@ -128,24 +145,25 @@ impl Studio {
         Author { run: self.run, nonce: world.truth.tick().into() }
     }
 
-    fn now_ms(&self, world: &mut World) -> u64 {
+    pub fn now_ms(&self, world: &mut World) -> u64 {
         (i64::from(world.truth.tick()) + (50 + self.years_ahead) * YEAR_MS) as u64
     }
 
+    pub fn recorded_in(&self, folder: &[u8]) -> Result<Recorded, Infallible> {
+        let from = self.home.tree.range(folder.to_vec()..).take_while(|(path, _)| path.starts_with(folder));
+        let within = || from.clone().filter(|(path, _)| is_within(path, folder));
+        let own = within()
+            .filter(|(path, _)| parent(path) == folder)
+            .map(|(path, item)| (path.clone(), item.clone()));
+        let below = within().filter_map(|(path, _)| ancestors(path).find(|above| parent(above) == folder));
+        Ok((own.collect(), below.map(<[u8]>::to_vec).collect()))
+    }
+
     fn scan(&self, keeps_all: bool, world: &mut World) -> Scan {
-        let records = |folder: &[u8]| {
-            let within = || self.home.tree.iter().filter(|(path, _)| is_within(path, folder));
-            let own = within()
-                .filter(|(path, _)| parent(path) == folder)
-                .map(|(path, item)| (path.clone(), item.clone()));
-            let below =
-                within().filter_map(|(path, _)| ancestors(path).find(|above| parent(above) == folder));
-            Ok::<_, Infallible>((own.collect(), below.map(<[u8]>::to_vec).collect()))
-        };
         let (none, exclusions) = (&BTreeSet::new(), &Exclusions::default());
         let Ok(scan) = scan(
             &self.drive,
-            records,
+            |folder| self.recorded_in(folder),
             &Scope {
                 folders: None,
                 keeps_all,
@@ -213,7 +231,38 @@ impl Studio {
             lost: &BTreeSet::new(),
             is_trusted: self.is_trusted,
         };
-        for (number, (path, _)) in snapshot(&scan, &self.settling, &cx).to_store.into_iter().enumerate() {
+        let first = snapshot(&scan, &self.settling, &cx);
+        if self.jobs.is_some() {
+            self.store_by_job(&scan, first, world);
+        } else {
+            self.store(first, mishap, world);
+        }
+        if has_crashed {
+            self.restart(world);
+            return Ok(true);
+        }
+        let mut next = snapshot(&scan, &self.settling, &cx);
+        if let Some(jobs) = &mut self.jobs {
+            jobs.note(&scan, &mut next);
+        }
+        self.settling.0.retain(|path, _| !next.done.contains(path));
+        self.held = next.held;
+        self.is_trusted &= !self.settling.0.is_empty();
+        if !next.edits.is_empty() {
+            let before = self.home.tree.clone();
+            apply(&mut self.home.tree, next.edits);
+            self.check_snapshot(&before, &package_now, world)?;
+        }
+        if matches!(mishap, Mishap::Crash(_)) {
+            self.restart(world)
+        } else {
+            self.publish(world)
+        }
+        Ok(!scan.changed.is_empty())
+    }
+
+    fn store(&mut self, next: Snapshot, mishap: &Mishap, world: &mut World) {
+        for (number, (path, _)) in next.to_store.into_iter().enumerate() {
             let read = self
                 .settling
                 .reading(&path)
@@ -229,25 +278,6 @@ impl Studio {
                 }),
             );
         }
-        if has_crashed {
-            self.restart(world);
-            return Ok(true);
-        }
-        let next = snapshot(&scan, &self.settling, &cx);
-        self.settling.0.retain(|path, _| !next.done.contains(path));
-        self.held = next.held;
-        self.is_trusted &= !self.settling.0.is_empty();
-        if !next.edits.is_empty() {
-            let before = self.home.tree.clone();
-            apply(&mut self.home.tree, next.edits);
-            self.check_snapshot(&before, &package_now, world)?;
-        }
-        if matches!(mishap, Mishap::Crash(_)) {
-            self.restart(world)
-        } else {
-            self.publish(world)
-        }
-        Ok(!scan.changed.is_empty())
     }
 
     fn check_snapshot(&self, before: &Tree, package_now: &BTreeMap<Path, Content>, world: &World) -> Verdict {

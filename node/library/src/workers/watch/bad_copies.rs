@@ -26,7 +26,7 @@ impl Round<'_> {
         &mut self,
         shoot: &str,
         new: Vec<Path>,
-        here: &HashSet<Hash>,
+        here: &BTreeSet<Hash>,
     ) -> Result<HashSet<Path>, Failure> {
         if new.is_empty() {
             return Ok(HashSet::new());

@@ -28,7 +28,6 @@ impl Watcher {
                 folder
                     .store()
                     .change_folder(folder.id, &Edits::new(), |state| state.inner_drives.clone_from(&now))?;
-                *folder.shared.census.lock() = None;
                 folder.library.watches.recorded.raise();
             }
             Ok(())

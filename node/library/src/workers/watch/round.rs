@@ -9,10 +9,12 @@ use std::sync::atomic::Ordering;
 use safelight_common::{Content, Failure, Notice, blocking, notice, wall_millis};
 use safelight_core::files::{Rank, is_photo, split};
 use safelight_folders::disk::Stat;
+use safelight_folders::jobs::guests::mark_guests;
+use safelight_folders::jobs::regrouping::disturbed_by;
 use safelight_folders::scan::Scan;
 use safelight_folders::settling::{Reading, Settling};
 use safelight_folders::snapshot::{Context, Snapshot, rotten, snapshot};
-use safelight_folders::tree::{Path, files, is_frame, on_disk, parent, sound};
+use safelight_folders::tree::{Path, files, is_frame, parent, sound};
 use safelight_platform::fs::durable::sync_many;
 use safelight_platform::fs::file::open_without_waiting;
 use safelight_proto::catalog::Entry;
@@ -21,12 +23,10 @@ use safelight_proto::journal::{Item, Presence};
 use safelight_proto::limit::SEGMENT;
 
 use super::catalogs::{Snapshots, last_kept};
-use super::origin::Moves;
 use crate::checkout::contents::locate;
 use crate::checkout::drive::{Drive, stat};
 use crate::checkout::folder::{Folder, author};
 use crate::folders::import::item_at;
-use crate::folders::regrouping::disturbed;
 use crate::ingest::damage::{Damage, Structure};
 use crate::ingest::flaws::FlawFinder;
 use crate::lookup::custody::{Custody, custody, is_recoverable};
@@ -89,8 +89,6 @@ impl Round<'_> {
         }
         self.sync_originals(&mut next).await?;
         let scan = Arc::clone(&self.scan);
-        let disturbed =
-            if self.one_shoot().is_none() { disturbed(&scan, &next.moved) } else { BTreeMap::new() };
         let recorded = self
             .folder
             .with(move |folder| {
@@ -108,15 +106,7 @@ impl Round<'_> {
                 {
                     return Ok(None);
                 }
-                if disturbed.is_empty() {
-                    return folder.record(&next.edits).map(|()| Some(next));
-                }
-                folder.change(&next.edits, |state| {
-                    for (shoot, was_named) in &disturbed {
-                        *state.disturbed_shoots.entry(shoot.clone()).or_default() |= was_named;
-                    }
-                })?;
-                folder.library.watches.regrouped.raise();
+                folder.record_disturbing(&next.edits, &disturbed_by(&scan, &next))?;
                 Ok(Some(next))
             })
             .await?;
@@ -269,20 +259,6 @@ impl Round<'_> {
         })
         .await;
         Ok(next)
-    }
-}
-
-/// Marks the files that were carried to the folder of another job.
-fn mark_guests(scan: &Scan, next: &mut Snapshot) {
-    let before = files(&scan.recorded).filter(|(_, file)| on_disk(file).is_some()).map(|(path, _)| &path[..]);
-    let mut moves =
-        Moves::new(before, scan.found.keys().map(|path| &path[..]).filter(|path| scan.stat(path).is_some()));
-    for (from, to) in &next.moved {
-        if let Some(Some(Item::File(file))) = next.edits.get_mut(to)
-            && file.presence == Presence::There
-        {
-            file.is_guest |= !moves.stays_home(from, to);
-        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! One folder, scanned again and again. An edit that the system tells of costs a look at the folders that lead to it.
+//! One folder, scanned again and again. A change that the system reports costs a scan of the folders that it concerns.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::PathBuf;
@@ -8,99 +8,29 @@ use std::time::{Duration, Instant};
 
 use safelight_common::{Failure, Notice, blocking, timing};
 use safelight_folders::scan::{Count, Scan};
-use safelight_folders::settling::Settling;
+use safelight_folders::settling::{Pending, Settling};
 use safelight_folders::snapshot::Snapshot;
-use safelight_folders::tree::{Edits, Path};
-use safelight_folders::whereabouts::rolled_back;
+use safelight_folders::tree::{Edits, Path, is_frame, package};
 use safelight_platform::device::mounted;
 use safelight_platform::memory::release_free_memory;
-use safelight_platform::path::portable;
 use safelight_platform::watch::{ChangeHints, Changed};
 
 use super::catalogs::is_paused;
 use super::gathered::Gathered;
 use super::losses::LossCheck;
+use super::pace::{LONGEST, Pace};
 use super::round::Round;
-use super::{misplaced, moved_jobs, other_drives};
-use crate::checkout::drive::{Drive, as_path};
+use super::scanning::Scanned;
+use super::{misplaced, moved_jobs};
+use crate::checkout::drive::Drive;
 use crate::checkout::folder::{Folder, Within};
 use crate::checkout::origins::own_history;
 use crate::folders::alarm::Alarm;
 use crate::listing::as_of::AsOf;
 use crate::watches::{WatchState, WatchTarget, WatchedFolder};
 
-/// Between two looks when the system tells of no change: so many times as long as a look takes.
-const RESCAN_FACTOR: u32 = 100;
-/// And this long for each file, without a limit: a look takes up to 16 µs for one.
-const RESCAN_PER_FILE: Duration = Duration::from_millis(2);
-/// The same where the system tells of every change, so that a look is only a precaution.
-const RESCAN_PER_HEARD_FILE: Duration = Duration::from_millis(10);
-/// After a change: so many times as long as the last look took.
+/// The pause after a change is so many times as long as the last scan took.
 const REST_FACTOR: u32 = 5;
-/// No pause is longer. Those after failures double up to it, and a first look that takes longer is told of.
-const LONGEST: Duration = Duration::from_secs(600);
-/// A later look hangs when it takes this, and `RESCAN_FACTOR` times as long as the one before.
-const HANGS: Duration = Duration::from_secs(30);
-
-/// When to try again what has failed, and when to look at everything.
-struct Pace {
-    again: Option<Instant>,
-    backoff: Duration,
-    rescan: Instant,
-    /// A look that takes longer hangs.
-    patience: Duration,
-    /// Of the last whole look.
-    files: u32,
-    hears_all: bool,
-    is_first_look: bool,
-    last_whole_scan: Duration,
-}
-
-impl Pace {
-    fn new() -> Self {
-        Self {
-            again: None,
-            backoff: timing().folder_rescan,
-            rescan: Instant::now(),
-            patience: LONGEST,
-            files: 0,
-            hears_all: false,
-            is_first_look: true,
-            last_whole_scan: Duration::MAX,
-        }
-    }
-
-    /// The cost that pauses are based on: that of this scan or of the last whole one, whichever is less. Otherwise a drive that hung
-    /// once would not be scanned for minutes afterwards.
-    fn usual_cost(&mut self, cost: Duration, is_whole: bool) -> Duration {
-        let usual = cost.min(self.last_whole_scan);
-        if is_whole {
-            self.last_whole_scan = cost;
-        }
-        usual
-    }
-
-    /// Notes a round, with the cost of its look if that was at everything.
-    fn note(&mut self, has_failures: bool, whole_look: Option<Duration>) {
-        if !has_failures {
-            (self.again, self.backoff) = (None, timing().folder_rescan);
-        } else if self.again.is_none() {
-            (self.again, self.backoff) = (Some(Instant::now() + self.backoff), LONGEST.min(2 * self.backoff));
-        }
-        if let Some(cost) = whole_look {
-            let pause = (cost * RESCAN_FACTOR)
-                .clamp(timing().folder_rescan, LONGEST)
-                .max(RESCAN_PER_FILE * self.files);
-            let rest = match (std::mem::take(&mut self.is_first_look), self.hears_all) {
-                // Nothing listened yet during the first look.
-                (true, true) => timing().folder_rescan.max(RESCAN_PER_FILE * self.files),
-                (false, true) => pause.max(RESCAN_PER_HEARD_FILE * self.files),
-                (_, false) => pause,
-            };
-            (self.rescan, self.patience) = (Instant::now() + rest, pause.max(HANGS));
-        }
-    }
-}
 
 pub struct Watcher {
     pub folder: Folder,
@@ -121,7 +51,7 @@ pub struct Watcher {
     pub within: Within,
     pub hints: Arc<ChangeHints>,
     losses: LossCheck,
-    pace: Pace,
+    pub pace: Pace,
     began: Instant,
 }
 
@@ -177,7 +107,7 @@ pub async fn keep(folder: Folder, subject: WatchTarget, watched: Option<WatchedF
             .into_iter()
             .flatten()
             .fold(watcher.pace.rescan, Instant::min);
-        let mut changed = Changed::NOWHERE;
+        let mut changed = Changed::default();
         tokio::select! {
             () = tokio::time::sleep_until(next.into()) => {}
             () = shared.wake.notified() => {}
@@ -187,12 +117,7 @@ pub async fn keep(folder: Folder, subject: WatchTarget, watched: Option<WatchedF
         }
         tokio::time::sleep((cost * REST_FACTOR).clamp(timing().folder_pause, LONGEST)).await;
         changed.add(watcher.hints.take());
-        match (&mut watcher.within, changed) {
-            (Some(within), Changed::In(folders)) => {
-                within.extend(folders.iter().map(|path| portable(path).into_owned()))
-            }
-            (within, _) => *within = None,
-        }
+        watcher.widen(&changed);
     }
 }
 
@@ -218,23 +143,28 @@ impl Watcher {
             self.within = None;
         }
         let begun = Instant::now();
-        let (drive, mut scan, hears_all) =
+        let Scanned { drive, mut scan, is_whole, hears_all, gone } =
             self.report_if_stuck(self.pace.patience, self.mount_and_scan()).await?;
-        let cost = self.pace.usual_cost(begun.elapsed(), hears_all.is_some());
+        let cost = self.pace.usual_cost(begun.elapsed(), is_whole);
         self.hints.take_writes();
-        if let Some(hears_all) = hears_all {
-            self.pace.hears_all = hears_all;
-            self.folder.shared.is_polled.store(!hears_all, Ordering::Relaxed);
+        self.pace.hears_all = hears_all;
+        self.folder.shared.is_polled.store(!hears_all, Ordering::Relaxed);
+        if is_whole {
             self.counts.clear();
             self.folder.shared.was_widened.store(false, Ordering::Relaxed);
+        }
+        for folder in &gone {
+            self.counts.remove(folder);
         }
         self.counts.extend(std::mem::take(&mut scan.counts));
         self.within = Some(scan.open.clone());
         self.record_inner_drives(&drive).await?;
-        self.report_inner_drives(&drive, &scan, hears_all.is_some()).await?;
+        self.report_inner_drives(&drive, &scan, is_whole).await?;
         self.report_departures(&drive, &scan).await?;
         self.settling.observe(&scan, self.now_ms(), timing().file_settled.as_millis() as u64);
-        let (mut due, scan) = (self.settling.due(&scan), Arc::new(scan));
+        self.note_pending_photos();
+        let mut due = self.settling.due(&scan);
+        let scan = Arc::new(scan);
         due.retain(|path| !is_paused(&scan, path));
         let due = self.gather(&drive, &scan, due).await;
         let has_read = !due.is_empty();
@@ -261,10 +191,11 @@ impl Watcher {
             moved_jobs::note_leaving(&self.folder, &scan, next);
             self.note_damage(next).await?;
         }
+        self.note_pending_photos();
         self.report(&drive, &scan, &next.map(|next| next.done).unwrap_or_default(), course).await;
         self.end_departures(&drive, &scan).await;
         self.pace.files = self.totals().0 as u32;
-        self.pace.note(!self.failed.is_empty(), hears_all.map(|_| cost));
+        self.pace.note(!self.failed.is_empty(), is_whole.then_some(cost));
         if cost > timing().folder_pause {
             blocking(move || {
                 drop(scan);
@@ -273,6 +204,21 @@ impl Watcher {
             .await;
         }
         Ok(if has_read || (is_first && is_unsettled) { Duration::ZERO } else { cost })
+    }
+
+    /// Photos that are held, have failed or never stop changing do not count, since nobody can wait for those.
+    fn note_pending_photos(&self) {
+        let overdue_before_ms = self.now_ms().saturating_sub(timing().file_overdue.as_millis() as u64);
+        let held = self.folder.shared.held.lock();
+        let is_pending = |(path, one): (&Path, &Pending)| {
+            let is_due = one.reading.is_none() && !one.has_failed && !held.contains(path);
+            let is_restless = !one.is_settled && one.first_seen_ms < overdue_before_ms;
+            is_due && !is_restless && is_frame(path) && package(path).is_none()
+        };
+        self.folder
+            .shared
+            .has_pending_photos
+            .store(self.settling.0.iter().any(is_pending), Ordering::Relaxed);
     }
 
     fn totals(&self) -> (usize, usize) {
@@ -294,45 +240,6 @@ impl Watcher {
             failed: BTreeMap::new(),
             course: WatchState::default(),
         }
-    }
-
-    /// If the scan covered everything, this also returns whether the system reports every change from now on.
-    async fn mount_and_scan(&self) -> Result<(Drive, Scan, Option<bool>), Failure> {
-        super::renamed::report(&self.folder).await;
-        let mounted = self.folder.with(|folder| folder.mount(false)).await?;
-        if self.folder.shared.was_replaced.load(Ordering::Relaxed) {
-            super::renamed::report(&self.folder).await;
-        }
-        let has_returned = self.folder.shared.needs_whole_scan.swap(false, Ordering::Relaxed);
-        if has_returned {
-            self.report_return().await;
-        }
-        other_drives::forget_within(&self.folder, &mounted.place).await;
-        let mut within = self.within.clone().filter(|_| !has_returned);
-        let hints = Arc::clone(&self.hints);
-        let known: BTreeSet<Path> = self.settling.0.keys().cloned().collect();
-        let scanning = self.folder.with(move |folder| {
-            let _alone = folder.lock();
-            let touched = std::mem::take(&mut *folder.shared.touched.lock());
-            within.iter_mut().for_each(|within| within.extend(touched.iter().cloned()));
-            let mut scan = mounted.scan(&within, false)?;
-            // A file that is gone may have moved to a folder that the system does not tell of.
-            if scan.gone().any(|(path, _)| !known.contains(path)) && within.take().is_some() {
-                scan = mounted.scan(&None, false)?;
-            }
-            let outdated = if has_returned { rolled_back(&scan, mounted.is_share()) } else { Edits::new() };
-            if !outdated.is_empty() {
-                folder.record(&outdated)?;
-                scan = mounted.scan(&None, false)?;
-            }
-            let folders = scan.counts.iter().filter(|(_, count)| count.exists).map(|(path, _)| as_path(path));
-            let is_local = !mounted.is_share() && scan.counts.values().all(|count| count.mounts.is_empty());
-            let hears_all = within.is_none().then(|| hints.listen(&mounted.drive.top, folders) && is_local);
-            Ok((mounted.drive, scan, hears_all))
-        });
-        scanning.await.inspect_err(|_| {
-            self.folder.shared.needs_whole_scan.fetch_or(has_returned, Ordering::Relaxed);
-        })
     }
 
     /// Raises or ends the folder's alarm.
@@ -374,19 +281,5 @@ impl Watcher {
             (None, Some(_)) if !self.waits => Alarm::end(engine, &folder.path).await,
             _ => Ok(()),
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn one_scan_that_hung_lengthens_no_pause_and_two_slow_ones_do() {
-        let quick = Duration::from_millis(20);
-        let slow = Duration::from_secs(90);
-        let mut pace = Pace::new();
-        let costs = [quick, slow, quick, slow, slow].map(|cost| pace.usual_cost(cost, true));
-        assert_eq!(costs, [quick, quick, quick, quick, slow]);
     }
 }

@@ -79,7 +79,7 @@ async fn folders(page: Page) -> Shown {
             }
         }
         @for one in protected(page.app()).iter().filter(|_| alarms.is_empty()) {
-            @if let Some(file) = census(page.app(), &one.path).await?.values().find_map(|share| share.damaged.as_ref()) {
+            @if let Some(file) = census(page.app(), &one.path).await?.values().find_map(|share| share.damaged.last()) {
                 @let path = one.now_at.display().to_string();
                 section.card.stack.hint {
                     p { (String::from_utf8_lossy(file)) " in " (path) " looks damaged. If it does not open, delete it there and " a href="/recover" { "bring it back" } "." }

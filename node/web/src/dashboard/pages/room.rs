@@ -69,7 +69,7 @@ async fn room(page: Page) -> Shown {
             jobs.extend(
                 census
                     .get(shoot.name())
-                    .filter(|share| share.has_photos)
+                    .filter(|share| share.photos > 0)
                     .map(|share| (shoot, share.clone(), folder.now_at.display().to_string())),
             );
         }

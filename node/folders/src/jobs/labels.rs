@@ -1,28 +1,20 @@
-//! To which shoot a file in a folder of jobs belongs, and under which name.
+//! Gives a file in a folder of jobs its shoot, and its name there.
 //!
 //! A folder belongs to a shoot by the files that are at home in it: Safelight put them there, took them in from there, or
-//! recognised the folder as a job that was moved (see `new_jobs`). Photos that people bring from other shoots are guests. They speak
+//! recognised the folder as a job that was moved (see `recognition`). Photos that people bring from other shoots are guests. They count
 //! for a folder only if there are several and it bears their shoot's name.
 
-use std::collections::hash_map::Entry;
-use std::collections::{BTreeSet, HashMap, HashSet};
-use std::sync::Arc;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_common::{Content, Failure};
-use safelight_core::files::split;
-use safelight_engine::Engine;
-use safelight_folders::tree::{ancestors, is_frame, last_name, parent};
+use safelight_core::files::{Rank, split};
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Presence};
 
-use super::new_jobs::NewJobs;
-use crate::deletions::pending::leaving;
-use crate::folders::other_jobs::{is_named_after, is_year_or_month};
-use crate::listing::kind::Kind;
-use crate::listing::{Listing, shown};
-use crate::lookup::locate::shoots_with;
-
-use crate::shoots::shoot_called;
+use super::names::{is_named_after, is_year_or_month};
+use super::recognition::NewJobs;
+use super::shoots::Shoots;
+use crate::tree::{ancestors, is_frame, last_name};
 
 /// The shoot of files that lie in no folder with a name.
 const LOOSE: &str = "Working folder";
@@ -33,7 +25,8 @@ const VOTERS: usize = 15;
 #[derive(Clone)]
 pub struct Neighbour {
     pub path: Vec<u8>,
-    content: Content,
+    /// Only its length, head and hash.
+    content: FileItem,
     pub presence: Presence,
     shoot: String,
     name: Vec<u8>,
@@ -44,7 +37,7 @@ impl Neighbour {
     pub fn new(path: &[u8], file: &FileItem) -> Self {
         Self {
             path: path.to_vec(),
-            content: Content::of_item(file),
+            content: FileItem { bytes: file.bytes, head: file.head, hash: file.hash, ..FileItem::default() },
             presence: file.presence,
             shoot: file.shoot.clone(),
             name: file.name.clone(),
@@ -61,7 +54,7 @@ impl Neighbour {
         let named = ancestors(&self.path).find(|folder| is_named_after(folder, &self.shoot));
         let job = self.path.strip_suffix(self.name.as_slice()).and_then(|top| top.strip_suffix(b"/"));
         let folders = if self.is_guest {
-            [named.filter(|_| Kind::of(&self.path).is_frame()), None, None]
+            [named.filter(|_| is_frame(&self.path)), None, None]
         } else {
             [named, job, ancestors(&self.path).next()]
         };
@@ -70,58 +63,65 @@ impl Neighbour {
 }
 
 /// The shoot of a file, and its name there.
+#[derive(Debug, Clone)]
 pub struct Label {
     pub shoot: String,
     pub name: Vec<u8>,
     pub is_guest: bool,
 }
 
-pub struct Origins<'a> {
+pub struct Labeller<'a, E> {
     /// The shoots that an import would give, by folder. Where there are any, they name new jobs.
-    pub jobs: HashMap<Vec<u8>, String>,
-    engine: &'a Arc<Engine>,
+    pub jobs: BTreeMap<Vec<u8>, String>,
+    library: &'a dyn Shoots<E>,
     /// The most original of the known files, for each stem.
-    by_stem: HashMap<&'a [u8], &'a Neighbour>,
+    by_stem: BTreeMap<&'a [u8], &'a Neighbour>,
     /// The same for the files of this round that the library had already.
-    recognised: HashMap<Vec<u8>, Neighbour>,
-    new_jobs: NewJobs<'a>,
+    recognised: BTreeMap<Vec<u8>, Neighbour>,
+    new_jobs: NewJobs<'a, E>,
     /// The files that speak for each folder.
-    by_folder: HashMap<&'a [u8], Vec<&'a Neighbour>>,
+    by_folder: BTreeMap<&'a [u8], Vec<&'a Neighbour>>,
+    /// One of the photos that are guests in each folder or below it.
+    guests: BTreeMap<&'a [u8], &'a Neighbour>,
     /// The shoots of the folders that were asked for.
-    elected: HashMap<Vec<u8>, String>,
+    elected: BTreeMap<Vec<u8>, String>,
     /// Which stem in the folder has a stem of a shoot.
-    owners: HashMap<(String, Vec<u8>), Vec<u8>>,
+    owners: BTreeMap<(String, Vec<u8>), Vec<u8>>,
     /// For each shoot that was looked at: what the latest version of each content is called.
-    shoots: HashMap<String, HashMap<Hash, Vec<Vec<u8>>>>,
+    shoots: BTreeMap<String, BTreeMap<Hash, Vec<Vec<u8>>>>,
     /// Their paths, by shoot and in lower case.
-    spellings: HashMap<(String, Vec<u8>), Vec<u8>>,
+    spellings: BTreeMap<(String, Vec<u8>), Vec<u8>>,
 }
 
-impl<'a> Origins<'a> {
+impl<'a, E> Labeller<'a, E> {
     pub fn new(
-        engine: &'a Arc<Engine>,
+        library: &'a dyn Shoots<E>,
         known: impl Iterator<Item = &'a Neighbour>,
-        new_jobs: NewJobs<'a>,
+        new_jobs: NewJobs<'a, E>,
     ) -> Self {
         let mut known: Vec<&Neighbour> =
             known.filter(|file| !file.is_guest || file.presence == Presence::There).collect();
-        known.sort_by_cached_key(|file| std::cmp::Reverse((file.presence as u8, Kind::of(&file.path))));
-        let mut by_folder: HashMap<_, Vec<&Neighbour>> = HashMap::new();
+        known.sort_by_cached_key(|file| std::cmp::Reverse((file.presence as u8, Rank::of(&file.path))));
+        let mut by_folder: BTreeMap<_, Vec<&Neighbour>> = BTreeMap::new();
         for file in &known {
             file.speaks_for().for_each(|folder| by_folder.entry(folder).or_default().push(file));
         }
         by_folder.retain(|_, files| files.len() > 1 || !files[0].is_guest);
+        let guests = known.iter().filter(|file| file.is_guest && is_frame(&file.path));
         Self {
-            engine,
+            library,
+            guests: guests
+                .flat_map(|file| ancestors(&file.path).map(move |folder| (folder, *file)))
+                .collect(),
             by_stem: known.iter().map(|file| (split(&file.path).0, *file)).collect(),
-            recognised: HashMap::new(),
+            recognised: BTreeMap::new(),
             new_jobs,
             by_folder,
-            elected: HashMap::new(),
-            jobs: HashMap::new(),
-            owners: HashMap::new(),
-            shoots: HashMap::new(),
-            spellings: HashMap::new(),
+            elected: BTreeMap::new(),
+            jobs: BTreeMap::new(),
+            owners: BTreeMap::new(),
+            shoots: BTreeMap::new(),
+            spellings: BTreeMap::new(),
         }
     }
 
@@ -135,7 +135,7 @@ impl<'a> Origins<'a> {
     }
 
     /// Labels the file at `path` like its photo, else with the shoot of the photos around it, else with that of its folder.
-    pub async fn of(&mut self, path: &[u8]) -> Result<Label, Failure> {
+    pub async fn of(&mut self, path: &[u8]) -> Result<Label, E> {
         let (stem, ending) = split(path);
         if let Some(photo) = self.photo_of(stem).await? {
             let name = self.as_spelled(&photo.shoot, [split(&photo.name).0, ending].concat());
@@ -148,7 +148,7 @@ impl<'a> Origins<'a> {
     }
 
     /// The label under which the shoot of the file at `path` already lists this content.
-    pub async fn listed(&mut self, path: &[u8], content: Hash) -> Result<Option<Label>, Failure> {
+    pub async fn listed(&mut self, path: &[u8], content: Hash) -> Result<Option<Label>, E> {
         let label = self.of(path).await?;
         let names = self.names_in(&label.shoot, content).await?;
         // Many sidecars are equal, so only a photo is known by its content alone.
@@ -163,11 +163,11 @@ impl<'a> Origins<'a> {
         self.recognised.entry(split(&file.path).0.to_vec()).or_insert(file);
     }
 
-    async fn photo_of(&mut self, stem: &[u8]) -> Result<Option<Label>, Failure> {
+    async fn photo_of(&mut self, stem: &[u8]) -> Result<Option<Label>, E> {
         let recorded = self.by_stem.get(stem).copied();
         let is_more_original = |new: &&Neighbour| {
             recorded.is_none_or(|old| {
-                old.presence != Presence::There || Kind::of(&new.path) < Kind::of(&old.path)
+                old.presence != Presence::There || Rank::of(&new.path) < Rank::of(&old.path)
             })
         };
         let photo = self.recognised.get(stem).filter(is_more_original).or(recorded);
@@ -176,7 +176,7 @@ impl<'a> Origins<'a> {
         Ok(Some(Label { shoot, name, is_guest: photo.is_guest }))
     }
 
-    async fn by_its_folder(&mut self, path: &[u8]) -> Result<(String, Vec<u8>), Failure> {
+    async fn by_its_folder(&mut self, path: &[u8]) -> Result<(String, Vec<u8>), E> {
         for folder in ancestors(path).filter(|folder| !is_year_or_month(folder)) {
             if self.by_folder.contains_key(folder) {
                 let name = path[self.name_offset(folder)..].to_vec();
@@ -184,6 +184,13 @@ impl<'a> Origins<'a> {
             }
             if let Some(shoot) = self.new_jobs.shoot_of(folder) {
                 return Ok((shoot.to_owned(), path[folder.len() + 1..].to_vec()));
+            }
+            // Another studio may have split the guests off into a shoot of this folder's name.
+            if let Some(guest) = self.guests.get(folder).copied() {
+                let (shoot, _) = self.now(guest).await?;
+                if shoot != guest.shoot && is_named_after(folder, &shoot) {
+                    return Ok((shoot, path[folder.len() + 1..].to_vec()));
+                }
             }
         }
         let (job, proposal) = self.job_of(path);
@@ -214,17 +221,15 @@ impl<'a> Origins<'a> {
     }
 
     /// The shoot that most of a folder's files are in now. One of them may have been split off, or be a logo that many shoots have.
-    async fn shoot_of(&mut self, folder: &[u8]) -> Result<String, Failure> {
+    async fn shoot_of(&mut self, folder: &[u8]) -> Result<String, E> {
         if let Some(shoot) = self.elected.get(folder) {
             return Ok(shoot.clone());
         }
         let mut files = self.by_folder[folder].clone();
         let best = files[files.len() - 1];
-        files.retain(|file| {
-            file.presence == best.presence
-                && Kind::of(&file.path).is_frame() == Kind::of(&best.path).is_frame()
-        });
-        let (mut votes, mut voters) = (HashMap::<String, usize>::new(), 0);
+        files.retain(|file| file.presence == best.presence && is_frame(&file.path) == is_frame(&best.path));
+        let mut votes = BTreeMap::<String, usize>::new();
+        let mut voters = 0;
         for file in files.iter().step_by(files.len().div_ceil(VOTERS)) {
             *votes.entry(self.now(file).await?.0).or_default() += 1;
             voters += 1;
@@ -236,33 +241,30 @@ impl<'a> Origins<'a> {
     }
 
     /// Where the library has a known file now: shoots are renamed, merged and split, on any studio.
-    async fn now(&mut self, file: &Neighbour) -> Result<(String, Vec<u8>), Failure> {
+    async fn now(&mut self, file: &Neighbour) -> Result<(String, Vec<u8>), E> {
         if let Some(name) = self.name_in(&file.shoot, file).await? {
             return Ok((file.shoot.clone(), name));
         }
-        for (shoot, _) in shoots_with(self.engine, file.content).await? {
-            if let Some(name) = self.name_in(&shoot, file).await? {
-                return Ok((shoot, name));
+        for holder in self.library.holding(&file.content).await? {
+            if let Some(name) = self.name_in(&holder.shoot, file).await? {
+                return Ok((holder.shoot, name));
             }
         }
         Ok((file.shoot.clone(), file.name.clone()))
     }
 
-    async fn name_in(&mut self, shoot: &str, file: &Neighbour) -> Result<Option<Vec<u8>>, Failure> {
+    async fn name_in(&mut self, shoot: &str, file: &Neighbour) -> Result<Option<Vec<u8>>, E> {
         let names = self.names_in(shoot, file.content.hash).await?;
         Ok(names.iter().find(|name| **name == file.name).or(names.first()).cloned())
     }
 
-    async fn names_in(&mut self, shoot: &str, content: Hash) -> Result<&[Vec<u8>], Failure> {
+    async fn names_in(&mut self, shoot: &str, content: Hash) -> Result<&[Vec<u8>], E> {
         if let Entry::Vacant(slot) = self.shoots.entry(shoot.to_owned()) {
-            let names = slot.insert(HashMap::new());
-            let Some(view) = shoot_called(self.engine, shoot).await? else { return Ok(&[]) };
-            let (shown, leaving) = (shown(&view), leaving(&self.engine.store));
-            let listing = Listing::of(self.engine, &view, Vec::new()).await?;
-            for listed in listing.files(|roll, place| shown(roll, place) && !leaving.has(roll, place)) {
-                names.entry(listed.entry().hash).or_default().push(listed.latest_path());
-                self.spellings
-                    .insert((shoot.to_owned(), listed.path.to_ascii_lowercase()), listed.path.to_vec());
+            let names = slot.insert(BTreeMap::new());
+            let Some(found) = self.library.named(shoot).await? else { return Ok(&[]) };
+            for file in found.files {
+                names.entry(file.hash).or_default().push(file.name);
+                self.spellings.insert((shoot.to_owned(), file.path.to_ascii_lowercase()), file.path);
             }
         }
         Ok(self.shoots[shoot].get(&content).map_or(&[], Vec::as_slice))
@@ -273,42 +275,4 @@ impl<'a> Origins<'a> {
         let known = self.spellings.get(&(shoot.to_owned(), name.to_ascii_lowercase()));
         known.filter(|known| split(known).0 == split(&name).0).cloned().unwrap_or(name)
     }
-}
-
-/// The names of the files right in each folder.
-type Names<'a> = HashMap<&'a [u8], HashSet<&'a [u8]>>;
-
-/// Tells a folder that was renamed from single photos that were carried to another job.
-pub struct Moves<'a> {
-    before: Names<'a>,
-    now: Names<'a>,
-    renamed: HashMap<(&'a [u8], &'a [u8]), bool>,
-}
-
-impl<'a> Moves<'a> {
-    /// From the paths of the files before and now.
-    pub fn new(before: impl Iterator<Item = &'a [u8]>, now: impl Iterator<Item = &'a [u8]>) -> Self {
-        Self { before: names(before), now: names(now), renamed: HashMap::new() }
-    }
-
-    /// Whether a file was sorted within its folder, or moved along with it.
-    pub fn stays_home(&mut self, from: &'a [u8], to: &'a [u8]) -> bool {
-        let (old, new) = (parent(from), parent(to));
-        if old == new || (!is_year_or_month(old) && ancestors(to).any(|folder| folder == old)) {
-            return true;
-        }
-        *self.renamed.entry((old, new)).or_insert_with(|| {
-            let (Some(before), Some(now)) = (self.before.get(old), self.now.get(new)) else { return false };
-            let along = before.intersection(now).count();
-            !self.now.contains_key(old) && along > 1 && 2 * along > before.len() && 2 * along >= now.len()
-        })
-    }
-}
-
-fn names<'a>(paths: impl Iterator<Item = &'a [u8]>) -> Names<'a> {
-    let mut names = Names::new();
-    for path in paths {
-        names.entry(parent(path)).or_default().insert(last_name(path));
-    }
-    names
 }

@@ -1,0 +1,184 @@
+//! A *guest* is a file of one shoot that was carried to the folder of another job.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use safelight_proto::journal::{FileItem, Item, Presence};
+
+use super::names::{is_default_name, is_named_after, is_year_or_month};
+use crate::scan::Scan;
+use crate::snapshot::Snapshot;
+use crate::tree::{Tree, ancestors, files, last_name, on_disk, parent, path_of};
+
+/// A file of one shoot in the folder of another job.
+pub struct Guest {
+    /// Its path in the working or watched folder.
+    pub path: Vec<u8>,
+    pub file: FileItem,
+}
+
+/// Marks the files that were carried to the folder of another job.
+pub fn mark_guests(scan: &Scan, next: &mut Snapshot) {
+    let before = files(&scan.recorded).filter(|(_, file)| on_disk(file).is_some()).map(|(path, _)| &path[..]);
+    let mut moves =
+        Moves::new(before, scan.found.keys().map(|path| &path[..]).filter(|path| scan.stat(path).is_some()));
+    for (from, to) in &next.moved {
+        if let Some(Some(Item::File(file))) = next.edits.get_mut(to)
+            && file.presence == Presence::There
+        {
+            file.is_guest |= !moves.stays_home(from, to);
+        }
+    }
+}
+
+/// The names of the files right in each folder.
+type Names<'a> = BTreeMap<&'a [u8], BTreeSet<&'a [u8]>>;
+
+/// Tells a folder that was renamed from single photos that were carried to another job.
+struct Moves<'a> {
+    before: Names<'a>,
+    now: Names<'a>,
+    renamed: BTreeMap<(&'a [u8], &'a [u8]), bool>,
+}
+
+impl<'a> Moves<'a> {
+    /// From the paths of the files before and now.
+    fn new(before: impl Iterator<Item = &'a [u8]>, now: impl Iterator<Item = &'a [u8]>) -> Self {
+        Self { before: names(before), now: names(now), renamed: BTreeMap::new() }
+    }
+
+    /// Whether a file was sorted within its folder, or moved along with it.
+    fn stays_home(&mut self, from: &'a [u8], to: &'a [u8]) -> bool {
+        let (old, new) = (parent(from), parent(to));
+        if old == new || (!is_year_or_month(old) && ancestors(to).any(|folder| folder == old)) {
+            return true;
+        }
+        *self.renamed.entry((old, new)).or_insert_with(|| {
+            let (Some(before), Some(now)) = (self.before.get(old), self.now.get(new)) else { return false };
+            let along = before.intersection(now).count();
+            !self.now.contains_key(old) && along > 1 && 2 * along > before.len() && 2 * along >= now.len()
+        })
+    }
+}
+
+fn names<'a>(paths: impl Iterator<Item = &'a [u8]>) -> Names<'a> {
+    let mut names = Names::new();
+    for path in paths {
+        names.entry(parent(path)).or_default().insert(last_name(path));
+    }
+    names
+}
+
+/// Returns the files in `tree` that lie in another job's folder. `tree` is one shoot's part of a folder of jobs, and `names` are
+/// the names that this shoot has or had.
+///
+/// A file is marked as a guest when it is moved anywhere but into a subfolder, which includes sorting within its own job. So a
+/// guest is still at home in a folder that has the shoot's name, or in which the shoot has files that were never moved out.
+pub fn in_other_jobs(tree: &Tree, names: &BTreeSet<String>) -> Vec<Guest> {
+    let present = || {
+        let present = files(tree).filter(|(_, file)| file.presence != Presence::Removed);
+        present.map(|(key, file)| (path_of(key), file))
+    };
+    let mut homes: BTreeSet<&[u8]> =
+        present().filter(|(_, file)| !file.is_guest).map(|(path, file)| job_folder(path, file)).collect();
+    let is_home = |folder: &[u8]| names.iter().any(|name| is_named_after(folder, name));
+    let renamed = renamed_jobs(&homes, names);
+    homes.retain(|home| !is_within(home, &renamed));
+    let is_in_other_job = |path: &[u8]| {
+        // A loose file, such as one right in a year's folder, is in no job at all.
+        let mut jobs = ancestors(path).filter(|folder| !is_year_or_month(folder)).peekable();
+        jobs.peek().is_some() && !jobs.any(|folder| homes.contains(folder) || is_home(folder))
+    };
+    let guests = present()
+        .filter(|(path, file)| (file.is_guest || is_within(path, &renamed)) && is_in_other_job(path));
+    guests.map(|(path, file)| Guest { path: path.to_vec(), file: file.clone() }).collect()
+}
+
+/// A shoot keeps its name when its folder is renamed, so a later folder of that name brings a second job into it. Returns those of
+/// its `homes` that are probably such earlier jobs.
+fn renamed_jobs<'a>(homes: &BTreeSet<&'a [u8]>, names: &BTreeSet<String>) -> BTreeSet<&'a [u8]> {
+    let has_name = |folder: &[u8]| names.iter().any(|name| is_named_after(folder, name));
+    let is_named = |home: &[u8]| has_name(home) || ancestors(home).any(has_name);
+    let jobs = BTreeSet::from_iter(homes.iter().copied().filter(|home| !is_year_or_month(home)));
+    let outermost =
+        Vec::from_iter(jobs.iter().copied().filter(|job| !ancestors(job).any(|above| jobs.contains(above))));
+    // Without this, a name template that leaves out the shoot would make a job of every day or camera.
+    let is_name_reused =
+        outermost.iter().any(|job| is_named(job)) || names.iter().all(|name| is_default_name(name));
+    if outermost.len() < 2 || !is_name_reused {
+        return BTreeSet::new();
+    }
+    outermost.into_iter().filter(|job| !is_named(job)).collect()
+}
+
+fn is_within(path: &[u8], folders: &BTreeSet<&[u8]>) -> bool {
+    folders.contains(path) || ancestors(path).any(|above| folders.contains(above))
+}
+
+/// The folder from which the file's name in its shoot starts, or else the one that it is in.
+fn job_folder<'a>(path: &'a [u8], file: &FileItem) -> &'a [u8] {
+    path.strip_suffix(file.name.as_slice()).and_then(|top| top.strip_suffix(b"/")).unwrap_or(parent(path))
+}
+
+#[cfg(test)]
+mod tests {
+    use safelight_proto::id::Hash;
+
+    use super::*;
+
+    fn file(name: &str, is_guest: bool, presence: Presence) -> Item {
+        Item::File(FileItem {
+            bytes: 1,
+            head: [0; 16],
+            hash: Hash::of(name.as_bytes()),
+            modified_ns: 0,
+            rights: None,
+            shoot: "Smith".into(),
+            name: name.into(),
+            presence,
+            is_guest,
+            lineage: Vec::new(),
+            tags: Default::default(),
+            doubt: None,
+            other: None,
+            changed_ns: None,
+            saved_in: 0,
+        })
+    }
+
+    #[test]
+    fn only_a_guest_outside_the_shoots_own_folders_is_in_another_job() {
+        let records = [
+            ("Clients/wedding/Raw/1.NEF", file("Raw/1.NEF", false, Presence::There)),
+            ("Clients/wedding/Selects/2.NEF", file("Raw/2.NEF", true, Presence::There)),
+            ("2026/2026-06-13 Smith/3.NEF", file("3.NEF", true, Presence::There)),
+            ("2026/4.NEF", file("4.NEF", true, Presence::There)),
+            ("Clients/Jones/5.NEF", file("5.NEF", true, Presence::There)),
+            ("Clients/Jones/6.NEF", file("6.NEF", true, Presence::Missing)),
+            ("Clients/Jones/7.NEF", file("7.NEF", true, Presence::Removed)),
+        ];
+        let tree: Tree = records.into_iter().map(|(path, item)| (path.into(), item)).collect();
+        let found = in_other_jobs(&tree, &["Smith".to_owned()].into());
+        let paths: Vec<_> = found.iter().map(|guest| String::from_utf8_lossy(&guest.path)).collect();
+        assert_eq!(paths, ["Clients/Jones/5.NEF", "Clients/Jones/6.NEF"]);
+    }
+
+    #[test]
+    fn a_folder_that_gave_its_name_to_a_later_one_is_another_job() {
+        let found = |shoot: &str, folders: &[&str]| {
+            let record =
+                |folder| (format!("{folder}/1.NEF").into_bytes(), file("1.NEF", false, Presence::There));
+            let guests = in_other_jobs(&folders.iter().map(record).collect(), &[shoot.to_owned()].into());
+            Vec::from_iter(
+                guests.iter().map(|guest| String::from_utf8_lossy(parent(&guest.path)).into_owned()),
+            )
+        };
+        assert_eq!(found("Grant", &["Grant", "Grant/Selects", "Grant Anna"]), ["Grant Anna"]);
+        assert_eq!(
+            found("2026 untitled folder", &["2026/Clark", "2026/Davis"]),
+            ["2026/Clark", "2026/Davis"]
+        );
+        assert!(found("New folder", &["Evans", "Evans/Selects"]).is_empty(), "one job was renamed");
+        assert!(found("Smith", &["2026/Z 6", "2026/R5"]).is_empty(), "a template without the shoot");
+        assert!(found("Smith", &["2026-06-13 Smith", "2026-06-14 Smith"]).is_empty());
+    }
+}

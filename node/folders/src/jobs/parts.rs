@@ -1,0 +1,181 @@
+//! A shoot's part of one folder, and the parts that other studios' work has outdated.
+//!
+//! A file that moves to another folder gets a new id there, and so does a file on a drive for each computer that records it. So
+//! lineage cannot tell that such a record is behind. This module goes by content instead, and decides only what is shown and fetched.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use safelight_core::files::split;
+use safelight_proto::id::{Hash, HistoryId};
+use safelight_proto::journal::{FileItem, Item, Presence, Subject};
+
+use super::shoots::Members;
+use crate::history::{History, Mark, Past};
+use crate::lineage::id;
+use crate::tree::{Path, Tree, bare, files, is_frame, path_of};
+use crate::view::confined;
+use crate::wanted::Source;
+
+pub struct Part {
+    pub history: History,
+    pub tree: Tree,
+    /// If the whole job has left, the files of the last removal, at their paths.
+    pub put_away: Option<Tree>,
+    /// The contents and the names in the shoot that the folder has ever had.
+    seen_contents: BTreeSet<Hash>,
+    seen_names: BTreeSet<Path>,
+    last_changed_ms: u64,
+    /// It has only ever had tombstones, which it inherited from a lost computer.
+    pub is_inherited: bool,
+}
+
+impl Part {
+    /// The part at the moment `mark`, from the `keys` that have had a content of the shoot.
+    pub fn new(history: &History, mark: Mark, keys: BTreeMap<Path, Past>, members: &Members) -> Self {
+        let states = keys.values().flatten().filter_map(|(_, item)| item.as_ref()?.file());
+        let seen = Vec::from_iter(states.filter(|file| members.has(file)));
+        let seen_contents = seen.iter().map(|file| file.hash).collect();
+        let seen_names = seen.iter().map(|file| file.name.clone()).collect();
+        let is_inherited = seen.iter().all(|file| file.presence == Presence::Removed);
+        let moments = BTreeSet::from_iter(keys.values().flatten().map(|(moment, _)| *moment));
+        let changes = history.moments.iter().filter(|mark| moments.contains(&mark.id));
+        let last_changed_ms = changes.map(|mark| mark.time_ms).max().unwrap_or(0);
+
+        let line = history.line(mark.id);
+        let now = Vec::from_iter(keys.into_iter().filter_map(|(key, past)| {
+            let (moment, item) = past.into_iter().rfind(|(moment, _)| line.ids.contains(moment))?;
+            Some((moment, key, item?))
+        }));
+        let last_removed = last_removed(history, &now, members);
+        // The moment may be here before the list that has its newest contents.
+        let own = now.into_iter().map(|(_, key, item)| (key, item)).filter(|(_, item)| {
+            members.has_item(item) || item.file().is_some_and(|file| members.is_named_by(file))
+        });
+        let tree = confined(own.collect());
+        let put_away = (!Source::of(tree.clone()).has_the_job()).then_some(last_removed);
+        Self {
+            history: history.clone(),
+            tree,
+            put_away,
+            seen_contents,
+            seen_names,
+            last_changed_ms,
+            is_inherited,
+        }
+    }
+
+    /// Takes over the last removal of the `lost` folder that this one has inherited.
+    pub fn continue_from(&mut self, lost: Self) {
+        if lost.put_away.is_some() {
+            self.put_away = lost.put_away;
+            self.last_changed_ms = lost.last_changed_ms;
+        }
+    }
+
+    fn live(&self) -> impl Iterator<Item = (&Path, &FileItem)> {
+        files(&self.tree).filter(|(_, file)| file.presence != Presence::Removed)
+    }
+
+    /// Whether `later` has seen all files of this part or edits of them, and has gone on from there. That is the case after a drive
+    /// has gone to another computer.
+    fn is_superseded_by(&self, later: &Self) -> bool {
+        let is_seen = |(_, file): (_, &FileItem)| {
+            later.seen_contents.contains(&file.hash) || later.seen_names.contains(&file.name)
+        };
+        [self, later].iter().all(|part| part.history.subject == Subject::Watched)
+            && self.history.studio != later.history.studio
+            && self.last_changed_ms < later.last_changed_ms
+            && self.put_away.is_none()
+            && self.live().all(is_seen)
+    }
+
+    /// The photos that were removed while the job stayed here.
+    fn rejects(&self) -> impl Iterator<Item = &FileItem> {
+        let last = BTreeSet::from_iter(self.put_away.iter().flat_map(files).map(|(_, file)| file.hash));
+        let removed = files(&self.tree)
+            .filter(|(key, file)| file.presence == Presence::Removed && is_frame(path_of(key)));
+        removed.map(|(_, file)| file).filter(move |file| !file.is_guest && !last.contains(&file.hash))
+    }
+}
+
+/// The last state of the job in each folder that it has left, without the photos that were culled where it went from there.
+pub fn last_states(parts: &[Part]) -> Vec<(HistoryId, Tree)> {
+    let last_state = |part: &Part| {
+        let mut tree = part.put_away.clone()?;
+        let later = || parts.iter().filter(|other| other.last_changed_ms > part.last_changed_ms);
+        let kept = later().flat_map(|other| other.put_away.iter().flat_map(files).chain(other.live()));
+        let kept = BTreeSet::from_iter(kept.map(|(_, file)| file.hash));
+        let rejects = BTreeSet::from_iter(later().flat_map(Part::rejects).map(|file| file.hash));
+        remove_photos(&mut tree, |content| rejects.contains(&content) && !kept.contains(&content));
+        Some((part.history.id, tree))
+    };
+    parts.iter().filter_map(last_state).collect()
+}
+
+/// The files that the last removal among `records` took, as they lay. Each record comes with the id of its moment.
+fn last_removed(history: &History, records: &[(u64, Path, Item)], members: &Members) -> Tree {
+    let removed = records.iter().filter_map(|(moment, key, item)| {
+        let file = item.file().filter(|file| file.presence == Presence::Removed && members.has(file))?;
+        Some((*moment, key, file))
+    });
+    let Some(last) = removed.clone().map(|(moment, ..)| moment).max() else { return Tree::new() };
+    // A large removal is written as several moments, each but the last of which is marked as continued.
+    let earlier = history.moments.iter().rev().skip_while(|mark| mark.id != last).skip(1);
+    let parts =
+        BTreeSet::from_iter(earlier.take_while(|mark| mark.continued).map(|mark| mark.id).chain([last]));
+    let of_last = removed.filter(|(moment, ..)| parts.contains(moment));
+    of_last.map(|(_, key, file)| (path_of(key).to_vec(), Item::File(bare(file, Presence::There)))).collect()
+}
+
+#[derive(Default)]
+pub struct Outdated {
+    /// The folders whose parts are superseded as a whole.
+    pub folders: BTreeSet<HistoryId>,
+    /// The photos of each folder that another studio has culled.
+    culled: BTreeSet<(HistoryId, Hash)>,
+}
+
+impl Outdated {
+    pub fn find(parts: &[Part]) -> Self {
+        let superseded = parts.iter().filter(|part| parts.iter().any(|later| part.is_superseded_by(later)));
+        let folders = BTreeSet::from_iter(superseded.map(|part| part.history.id));
+        let mut culled = BTreeSet::new();
+        for culler in parts {
+            let (own, others): (Vec<_>, Vec<_>) =
+                parts.iter().partition(|part| part.history.studio == culler.history.studio);
+            // A studio that no longer has the job has cleared it away.
+            if own.iter().all(|part| part.put_away.is_some()) {
+                continue;
+            }
+            let kept =
+                BTreeSet::from_iter(own.iter().flat_map(|part| part.live()).map(|(_, file)| file.hash));
+            let rejects = culler.rejects().filter(|file| !kept.contains(&file.hash));
+            let rejects = BTreeMap::from_iter(rejects.map(|file| (file.hash, id(file))));
+            for other in others {
+                // Lineage decides for copies of one file, as long as the job is in the culler's folder.
+                let is_culled = |(_, file): &(_, &FileItem)| {
+                    rejects
+                        .get(&file.hash)
+                        .is_some_and(|reject| culler.put_away.is_some() || *reject != id(file))
+                };
+                culled.extend(other.live().filter(is_culled).map(|(_, file)| (other.history.id, file.hash)));
+            }
+        }
+        Self { folders, culled }
+    }
+
+    pub fn remove_culled(&self, folder: HistoryId, tree: &mut Tree) {
+        remove_photos(tree, |content| self.culled.contains(&(folder, content)));
+    }
+}
+
+/// Takes photos out of a tree, with the sidecars that belong to no other photo.
+fn remove_photos(tree: &mut Tree, is_culled: impl Fn(Hash) -> bool) {
+    let photos = files(tree).filter(|(path, file)| is_frame(path) && file.presence != Presence::Removed);
+    let (culled, kept): (Vec<_>, Vec<_>) = photos.partition(|(_, file)| is_culled(file.hash));
+    let stems =
+        |photos: &[(&Path, _)]| BTreeSet::from_iter(photos.iter().map(|(path, _)| split(path).0.to_vec()));
+    let orphaned = &stems(&culled) - &stems(&kept);
+    let culled = BTreeSet::from_iter(culled.into_iter().map(|(path, _)| path.clone()));
+    tree.retain(|path, _| !culled.contains(path) && !orphaned.contains(split(path).0));
+}

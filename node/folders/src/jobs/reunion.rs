@@ -1,0 +1,92 @@
+//! Keeps a job one shoot when it arrives in a folder under another name.
+//!
+//! On arrival it cannot be told from the next client's folder with the photos of a card that was not formatted, so it becomes a new
+//! shoot or a set of guests. The two can be told apart once the job has left its old folder.
+
+use std::collections::BTreeSet;
+
+use safelight_proto::id::Hash;
+use safelight_proto::journal::{FileItem, Presence};
+
+use super::names::{is_named_like, is_year_or_month, job_of};
+use super::regrouping::{Transfer, TransferKind, rename_after, resident};
+use super::shoots::{Shoot, Shoots};
+use crate::tree::{Path, Tree, files, is_frame, path_of};
+
+/// Fewer photos that left together may be in a portfolio by chance, unless that has most of the shoot.
+const MIN_PHOTOS: usize = 5;
+
+/// The photos that left a folder last, when their whole job had left it.
+pub struct LastPhotos(pub BTreeSet<Hash>);
+
+pub struct Reunion {
+    /// `None` if the shoot has all the job's files, and keeps its name.
+    pub transfer: Option<Transfer>,
+    /// The shoots that the job's records name until then.
+    pub former: BTreeSet<String>,
+}
+
+impl LastPhotos {
+    /// `put_away` is the job's last state in that folder: see [`super::layout::Layout::put_away_in`].
+    pub fn of(put_away: &Tree) -> Option<Self> {
+        let last = BTreeSet::from_iter(
+            photos(put_away).filter(|(_, file)| !file.is_guest).map(|(_, file)| file.hash),
+        );
+        (!last.is_empty()).then_some(Self(last))
+    }
+
+    /// The job of a folder that has all these photos. `records` are that folder's records of their contents.
+    pub fn job_with_all(&self, records: &Tree) -> Option<Path> {
+        let present = || photos(records).filter(|(_, file)| file.presence == Presence::There);
+        let has_all = |job: &&[u8]| {
+            let in_job = present().filter(|(path, _)| job_of(path) == *job);
+            self.0.is_subset(&in_job.map(|(_, file)| file.hash).collect())
+        };
+        let jobs = BTreeSet::from_iter(present().map(|(path, _)| job_of(path)));
+        jobs.into_iter().filter(|job| !is_year_or_month(job)).find(has_all).map(<[u8]>::to_vec)
+    }
+
+    /// Decides whether `job`, whose records are `in_job`, is the job of `shoot`. A single photo of its own rules that out, because a
+    /// wrong merge would send it to this shoot's client.
+    pub async fn reunion<E>(
+        &self,
+        shoot: &Shoot,
+        is_named_by_folder: bool,
+        job: &[u8],
+        in_job: &Tree,
+        library: &dyn Shoots<E>,
+    ) -> Result<Option<Reunion>, E> {
+        let own = shoot.photo_contents();
+        let theirs = BTreeSet::from_iter(photos(in_job).map(|(_, file)| file.hash));
+        let is_enough = self.0.len() >= MIN_PHOTOS || 2 * theirs.len() > own.len();
+        let is_recognised =
+            photos(in_job).any(|(_, file)| !file.is_guest && shoot.names.contains(&file.shoot));
+        if is_recognised || !is_enough || !theirs.is_subset(&own) {
+            return Ok(None);
+        }
+        let mut former = shoot.names.clone();
+        let transfer = match resident(in_job, shoot, library).await? {
+            Some(other) if other.photos().any(|photo| photo.is_from_card || !own.contains(&photo.hash)) => {
+                return Ok(None);
+            }
+            Some(other) if is_named_by_folder => Some(merge(shoot, &other)),
+            Some(other) => {
+                former.extend(other.names.clone());
+                Some(merge(&other, shoot))
+            }
+            None if is_named_by_folder && !is_named_like(job, &shoot.title) => {
+                Some(rename_after(job, shoot, library).await?)
+            }
+            None => None,
+        };
+        Ok(Some(Reunion { transfer, former }))
+    }
+}
+
+fn merge(from: &Shoot, into: &Shoot) -> Transfer {
+    Transfer { from: from.title.clone(), into: into.title.clone(), kind: TransferKind::Merge }
+}
+
+fn photos(tree: &Tree) -> impl Iterator<Item = (&Path, &FileItem)> {
+    files(tree).filter(|(key, _)| is_frame(path_of(key)))
+}
