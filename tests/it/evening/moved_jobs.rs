@@ -94,6 +94,70 @@ fn a_job_that_is_renamed_and_moved_later_stays_one_shoot() {
 }
 
 #[test]
+fn a_job_that_arrives_under_another_name_stays_one_shoot() {
+    let desk = Desk::new();
+    let moved = desk.drive.join("Miller wedding");
+    fs::rename(&desk.smith, &moved).expect("moved");
+    desk.until_calm("Miller wedding");
+    desk.cluster.until("studio", "it is one shoot", |status| column(&status["shoots"], "name") == ["Smith"]);
+    write(&moved, "Final/print.jpg", b"an export, months later");
+    until_recorded(&desk.cluster, "studio", &desk.drive, "Miller wedding/Final/print.jpg");
+    assert_eq!(column(&desk.cluster.status("studio")["shoots"], "name"), ["Smith"]);
+    assert_eq!(desk.cluster.ask("studio", &words!["send", "Smith"]).done()["files"], 2 * PHOTOS + 1);
+}
+
+#[test]
+fn copies_that_stay_behind_in_other_folders_take_nothing_from_a_job_that_moves() {
+    let desk = Desk::new();
+    for (number, folder) in [(1, "Portfolio"), (2, "Contest")] {
+        copy_photo(&desk.smith, &desk.work.join(folder), number);
+        until_recorded(&desk.cluster, "studio", &desk.work, &format!("{folder}/{number}.xmp"));
+    }
+    let moved = desk.drive.join("Smith");
+    fs::rename(&desk.smith, &moved).expect("moved");
+    desk.cluster.until("studio", "the move is accepted", |_| {
+        let working = desk.cluster.ask("studio", &words!["working"]).json();
+        working["files"] == 4 && working["missing"] == 0
+    });
+    write(&moved, "Final/print.jpg", b"an export, months later");
+    until_recorded(&desk.cluster, "studio", &desk.drive, "Smith/Final/print.jpg");
+    let photos = desk.cluster.ask("studio", &words!["send", "Smith", "*.CR3"]).done();
+    assert_eq!(photos["files"], PHOTOS);
+}
+
+#[test]
+fn an_export_keeps_its_name_beside_photos_that_were_sorted_into_a_subfolder() {
+    let desk = Desk::new();
+    let selects = desk.smith.join("Selects for the album");
+    fs::create_dir(&selects).expect("a folder");
+    for name in (1..=PHOTOS).flat_map(|at| [format!("{at}.CR3"), format!("{at}.xmp")]) {
+        fs::rename(desk.smith.join(&name), selects.join(&name)).expect("sorted");
+    }
+    let last = format!("2026-06-13 Smith/Selects for the album/{PHOTOS}.xmp");
+    until_recorded(&desk.cluster, "studio", &desk.work, &last);
+    write(&desk.smith, "Web/1.jpg", b"an export");
+    until_files(&desk.cluster, "Smith", 2 * PHOTOS + 1);
+    let listed = desk.cluster.ask("studio", &words!["files", "Smith"]).done();
+    assert!(column(&listed["files"], "path").contains(&"Web/1.jpg".to_owned()), "{listed:#}");
+}
+
+#[test]
+fn freeing_a_job_that_was_split_off_leaves_the_equal_sidecars_of_the_first() {
+    let desk = Desk::new();
+    let jones = desk.work.join("Jones");
+    fs::create_dir(&jones).expect("a folder");
+    for name in ["1.CR3", "1.xmp", "2.CR3", "2.xmp"] {
+        fs::rename(desk.smith.join(name), jones.join(name)).expect("dragged");
+    }
+    until_files(&desk.cluster, "Smith", 2 * PHOTOS - 4);
+    desk.cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
+    let before = tree(&desk.smith);
+    desk.cluster.ask("studio", &words!["working", "free", "Jones", "--fewer-copies"]).done();
+    assert!(!jones.join("1.CR3").exists());
+    assert_eq!(tree(&desk.smith), before);
+}
+
+#[test]
 fn a_job_that_is_freed_is_not_missed_in_a_protected_folder_inside_the_first() {
     let cluster = Cluster::easily_safe();
     let drive = cluster.place("Photos");

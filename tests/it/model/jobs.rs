@@ -143,8 +143,7 @@ impl Month {
             Step::Travel(to) => {
                 self.cluster.stop(self.node());
                 self.at = *to;
-                self.cluster.start(self.node());
-                self.cluster.introduce(self.node(), "friend");
+                self.start(self.node());
             }
             Step::Fire => self.fire(),
             Step::Rest(jobs) => self.rest(jobs),
@@ -185,15 +184,28 @@ impl Month {
         let burnt = self.node();
         self.cluster.burn(burnt);
         fs::remove_dir_all(&pictures).expect("burnt");
+        // The other computer has pieces that the recovery needs, and must not find the drives.
+        let drives = Vec::from_iter(std::mem::take(&mut self.plugged).into_keys());
+        let other = Some(self.nodes[1 - self.at]).filter(|other| self.cluster.home(other).exists());
+        other.into_iter().for_each(|other| self.start(other));
         self.nodes[self.at] = "new";
         let mut recover = self.cluster.recover_words("new", &self.cluster.address("friend"));
         recover.extend(self.cluster.volume_words("new", &["ssd", "usb"]));
         self.cluster.ask("new", &recover).done();
         self.cluster.start("new");
-        self.cluster.ask("new", &words!["takeover", burnt, "--yes"]).done();
+        other.into_iter().for_each(|other| self.cluster.introduce(other, "new"));
+        // It ends with 3 while the photo drives are unplugged.
+        self.cluster.ask("new", &words!["takeover", burnt, "--yes"]);
         eventually(
             || if files().eq(before.clone()) { Ok(()) } else { Err(format!("{before:?} are not back")) },
         );
+        other.into_iter().for_each(|other| self.cluster.stop(other));
+        assert!(drives.into_iter().all(|drive| self.plug(drive)), "they were mounted before");
+    }
+
+    fn start(&mut self, node: &str) {
+        self.cluster.start(node);
+        self.cluster.introduce(node, "friend");
     }
 
     fn shoot_of(&self, job: &Job) -> Result<String, String> {

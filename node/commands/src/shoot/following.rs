@@ -5,11 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, Signal, timing};
-use safelight_engine::names::normal_name;
 use safelight_engine::tasks::{Job, Next, Worker};
-use safelight_folders::jobs::regrouping::{
-    Disturbed, Mismatch, Transfer, TransferKind, is_named_by_folder, relabel,
-};
+use safelight_folders::jobs::regrouping::{Disturbed, Transfer, TransferKind, relabel};
 use safelight_folders::jobs::reunion::LastPhotos;
 use safelight_folders::jobs::shoots::Shoot;
 use safelight_folders::tree::{Path, Tree};
@@ -17,7 +14,7 @@ use safelight_library::checkout::folder::Folder;
 use safelight_library::folders::stored_shoots::{StoredShoots, shoot_of};
 use safelight_library::ingest::shoot_name;
 use safelight_library::layout::{members_of, names};
-use safelight_library::listing::Listing;
+use safelight_library::listing::{Listing, shown};
 use safelight_library::moments;
 use safelight_library::shoots::{list_shoots, shoot_called, title};
 
@@ -53,8 +50,7 @@ impl Worker for ShootsFollowFolders {
                 }
                 followed => followed?,
             };
-            is_done &= has_followed
-                && folder.with(move |folder| folder.note_regrouped(&disturbed, revision)).await?;
+            is_done &= has_followed && folder.with(move |folder| folder.note_regrouped(revision)).await?;
         }
         Ok(Next::unless(is_done))
     }
@@ -72,8 +68,7 @@ async fn follow(app: &Arc<App>, folder: &Folder, disturbed: &Disturbed) -> Resul
     // The journal tells which photos left last.
     moments::written(&app.library).await;
     for listed in list_shoots(engine).await? {
-        let own = names(engine, &listed);
-        if !disturbed.keys().any(|name| own.contains(&normal_name(name))) {
+        if !disturbed.includes(&names(engine, &listed)) {
             continue;
         }
         // The shoot before this one may have given it files, or taken it over.
@@ -81,13 +76,9 @@ async fn follow(app: &Arc<App>, folder: &Folder, disturbed: &Disturbed) -> Resul
         let listing = Listing::of(engine, &view, Vec::new()).await?;
         let shoot = shoot_of(engine, &view, &listing);
         let members = members_of(engine, &view, &listing).await?;
-        let read = move |folder: &Folder| {
-            let part = folder.part_of(&shoot, &members)?;
-            Ok((shoot, part, folder.last_photos(&members)?))
-        };
-        let (shoot, part, last) = folder.with(read).await?;
-        let is_named_by_folder = is_named_by_folder(&shoot, disturbed);
-        let mismatches = Mismatch::all(&part, &shoot.names, is_named_by_folder);
+        let read = move |folder: &Folder| Ok((folder.part_of(&members)?, folder.last_photos(&members)?));
+        let (part, last) = folder.with(read).await?;
+        let mismatches = disturbed.mismatches(&shoot, &part);
         for mismatch in &mismatches {
             let in_job = records_in(folder, mismatch.job()).await?;
             let transfer = mismatch.transfer(&shoot, &in_job, &library).await?;
@@ -95,7 +86,7 @@ async fn follow(app: &Arc<App>, folder: &Folder, disturbed: &Disturbed) -> Resul
             note_shoot(folder, mismatch.job().clone(), shoot.names.clone(), into).await?;
         }
         if let Some(last) = last.filter(|_| mismatches.is_empty()) {
-            is_done &= reunite(app, &shoot, is_named_by_folder, &last).await?;
+            is_done &= reunite(app, &shoot, disturbed.is_named_by_folder(&shoot), &last).await?;
         }
     }
     Ok(is_done)
@@ -157,10 +148,11 @@ async fn note_shoot(
 ) -> Result<(), Failure> {
     let engine = &folder.library.engine;
     let Some(shoot) = shoot_called(engine, &name).await? else { return Ok(()) };
-    let members = members_of(engine, &shoot, &Listing::of(engine, &shoot, Vec::new()).await?).await?;
+    let listing = Listing::of(engine, &shoot, Vec::new()).await?;
+    let contents = listing.files(shown(&shoot)).map(|file| file.entry().hash).collect();
     let record = move |folder: &Folder| {
         let _alone = folder.lock();
-        folder.record(&relabel(&folder.recorded_below(&job)?, &former, &name, &members))
+        folder.record(&relabel(&job, &folder.recorded_with(&contents)?, &former, &name))
     };
     folder.with(record).await
 }

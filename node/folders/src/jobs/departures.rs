@@ -160,7 +160,7 @@ impl<E> Departures<'_, E> {
         removed
     }
 
-    /// The absent contents that first appeared in another studio's folder after this computer's last sight of them. That studio has
+    /// The absent contents that appeared in another studio's folder after this computer's last sight of them. That studio has
     /// moved them off the drive before it scanned the drive.
     fn taken_by_others(&self) -> BTreeSet<Hash> {
         let absent =
@@ -168,8 +168,6 @@ impl<E> Departures<'_, E> {
         let mut taken = BTreeSet::new();
         for history in self.other_studios {
             let recent = self.recent_moments(history);
-            let mut arrived = BTreeSet::new();
-            let mut unrelated = BTreeSet::new();
             for (key, past) in self.keys.get(&history.id).into_iter().flatten() {
                 for (moment, file) in
                     past.iter().filter_map(|(moment, item)| Some((moment, item.as_ref()?.file()?)))
@@ -178,14 +176,13 @@ impl<E> Departures<'_, E> {
                     // A fetched copy keeps its id, and a watched folder with the same paths may be this very folder.
                     let may_be_this_folder =
                         history.subject == Subject::Watched && (key.ends_with(path) || path.ends_with(key));
-                    if recent.contains(moment) && id(file) != own_id && !may_be_this_folder {
-                        arrived.insert(file.hash);
-                    } else {
-                        unrelated.insert(file.hash);
+                    let is_new =
+                        recent.contains(moment) && file.presence == Presence::There && id(file) != own_id;
+                    if is_new && !may_be_this_folder {
+                        taken.insert(file.hash);
                     }
                 }
             }
-            taken.extend(&arrived - &unrelated);
         }
         taken
     }

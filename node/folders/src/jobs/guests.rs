@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_proto::journal::{FileItem, Item, Presence};
 
 use super::names::{is_default_name, is_named_after, is_year_or_month};
+use super::shoots::Shoots;
 use crate::scan::Scan;
+use crate::settling::{Reading, Settling};
 use crate::snapshot::Snapshot;
-use crate::tree::{Tree, ancestors, files, last_name, on_disk, parent, path_of};
+use crate::tree::{Path, Tree, ancestors, files, last_name, on_disk, parent, path_of};
 
 /// A file of one shoot in the folder of another job.
 pub struct Guest {
@@ -16,18 +18,64 @@ pub struct Guest {
     pub file: FileItem,
 }
 
-/// Marks the files that were carried to the folder of another job.
-pub fn mark_guests(scan: &Scan, next: &mut Snapshot) {
+/// The readings of the moved files that another folder has under the same path, with their labels there. A computer that
+/// finds a drive sorted cannot tell the single steps any longer, but the one that saw them has recorded the result.
+pub async fn labelled_elsewhere<E>(
+    settling: &Settling,
+    next: &Snapshot,
+    library: &dyn Shoots<E>,
+) -> Result<Vec<(Path, Reading)>, E> {
+    let moved = Vec::from_iter(next.moved.iter().filter_map(|(_, to)| Some((to, settling.reading(to)?))));
+    if moved.is_empty() {
+        return Ok(Vec::new());
+    }
+    let contents = BTreeSet::from_iter(moved.iter().map(|(_, read)| read.file.hash));
+    let histories = library.keys_with(contents).await?;
+    let labelled = |(path, read): (&Path, &Reading)| {
+        let mut latest = histories.values().filter_map(|keys| keys.get(path)?.last()?.1.as_ref()?.file());
+        let theirs = latest.find(|file| file.hash == read.file.hash && file.presence == Presence::There)?;
+        let FileItem { shoot, name, is_guest, .. } = theirs.clone();
+        let file = FileItem { shoot, name, is_guest, ..read.file.clone() };
+        (read.is_known && !read.is_stored).then(|| (path.clone(), Reading { file, is_stored: true, ..*read }))
+    };
+    Ok(moved.into_iter().filter_map(labelled).collect())
+}
+
+/// Marks the files that were carried to the folder of another job, unless they have their labels already.
+pub fn mark_guests(scan: &Scan, settling: &Settling, next: &mut Snapshot) {
     let before = files(&scan.recorded).filter(|(_, file)| on_disk(file).is_some()).map(|(path, _)| &path[..]);
     let mut moves =
         Moves::new(before, scan.found.keys().map(|path| &path[..]).filter(|path| scan.stat(path).is_some()));
+    let renamed = renamed_folders(scan, &next.moved);
+    // An unchanged file is not stored again, so only `labelled_elsewhere` marks it as stored.
+    let is_labelled = |from: &[u8], to: &[u8]| {
+        let reading = settling.reading(to).filter(|read| read.is_stored && read.is_known);
+        reading.zip(scan.record(from)).is_some_and(|(now, before)| now.file.hash == before.hash)
+    };
     for (from, to) in &next.moved {
         if let Some(Some(Item::File(file))) = next.edits.get_mut(to)
             && file.presence == Presence::There
+            && !is_labelled(from, to)
+            && !ancestors(from).any(|folder| renamed.contains(folder))
         {
             file.is_guest |= !moves.stays_home(from, to);
         }
     }
+}
+
+/// The folders that are gone, and whose moved files all have their old paths in one new folder.
+fn renamed_folders(scan: &Scan, moved: &[(Path, Path)]) -> BTreeSet<Path> {
+    let mut targets = BTreeMap::<_, BTreeSet<_>>::new();
+    for (from, to) in moved {
+        for old in
+            ancestors(from).filter(|old| !scan.found.contains_key(*old) && scan.recorded.contains_key(*old))
+        {
+            targets.entry(old).or_default().insert(to.strip_suffix(&from[old.len()..]));
+        }
+    }
+    let is_new = |folder: &[u8]| scan.found.contains_key(folder) && !scan.recorded.contains_key(folder);
+    targets.retain(|_, new| new.len() == 1 && new.iter().all(|new| new.is_some_and(is_new)));
+    targets.into_keys().map(<[u8]>::to_vec).collect()
 }
 
 /// The names of the files right in each folder.

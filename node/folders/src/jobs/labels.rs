@@ -14,7 +14,7 @@ use safelight_proto::journal::{FileItem, Presence};
 use super::names::{is_named_after, is_year_or_month};
 use super::recognition::NewJobs;
 use super::shoots::Shoots;
-use crate::tree::{ancestors, is_frame, last_name};
+use crate::tree::{ancestors, is_frame, is_within, last_name};
 
 /// The shoot of files that lie in no folder with a name.
 const LOOSE: &str = "Working folder";
@@ -81,8 +81,6 @@ pub struct Labeller<'a, E> {
     new_jobs: NewJobs<'a, E>,
     /// The files that speak for each folder.
     by_folder: BTreeMap<&'a [u8], Vec<&'a Neighbour>>,
-    /// One of the photos that are guests in each folder or below it.
-    guests: BTreeMap<&'a [u8], &'a Neighbour>,
     /// The shoots of the folders that were asked for.
     elected: BTreeMap<Vec<u8>, String>,
     /// Which stem in the folder has a stem of a shoot.
@@ -107,12 +105,8 @@ impl<'a, E> Labeller<'a, E> {
             file.speaks_for().for_each(|folder| by_folder.entry(folder).or_default().push(file));
         }
         by_folder.retain(|_, files| files.len() > 1 || !files[0].is_guest);
-        let guests = known.iter().filter(|file| file.is_guest && is_frame(&file.path));
         Self {
             library,
-            guests: guests
-                .flat_map(|file| ancestors(&file.path).map(move |folder| (folder, *file)))
-                .collect(),
             by_stem: known.iter().map(|file| (split(&file.path).0, *file)).collect(),
             recognised: BTreeMap::new(),
             new_jobs,
@@ -185,13 +179,6 @@ impl<'a, E> Labeller<'a, E> {
             if let Some(shoot) = self.new_jobs.shoot_of(folder) {
                 return Ok((shoot.to_owned(), path[folder.len() + 1..].to_vec()));
             }
-            // Another studio may have split the guests off into a shoot of this folder's name.
-            if let Some(guest) = self.guests.get(folder).copied() {
-                let (shoot, _) = self.now(guest).await?;
-                if shoot != guest.shoot && is_named_after(folder, &shoot) {
-                    return Ok((shoot, path[folder.len() + 1..].to_vec()));
-                }
-            }
         }
         let (job, proposal) = self.job_of(path);
         let name = path[job.len() + usize::from(!job.is_empty())..].to_vec();
@@ -217,7 +204,9 @@ impl<'a, E> Labeller<'a, E> {
     fn name_offset(&self, folder: &[u8]) -> usize {
         let neighbour = self.by_folder[folder].last().filter(|file| !file.is_guest);
         let top = neighbour.and_then(|file| file.path.strip_suffix(file.name.as_slice()));
-        top.filter(|top| top.ends_with(b"/")).map_or(folder.len() + 1, <[u8]>::len)
+        // A neighbour that was sorted into a subfolder has kept its name, so its top is not one of the new file.
+        let is_above = |top: &&[u8]| top.strip_suffix(b"/").is_some_and(|top| is_within(folder, top));
+        top.filter(is_above).map_or(folder.len() + 1, <[u8]>::len)
     }
 
     /// The shoot that most of a folder's files are in now. One of them may have been split off, or be a logo that many shoots have.

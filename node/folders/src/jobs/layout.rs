@@ -40,7 +40,7 @@ impl Layout {
         let past = past
             .filter(|past| past.last().is_some_and(|(_, item)| item.as_ref().and_then(Item::file).is_some()))
             .flatten();
-        let ever = past.filter_map(|(_, item)| item.as_ref()?.file()).filter(|file| members.has(file));
+        let ever = past.filter_map(|(_, item)| item.as_ref()?.file()).filter(|file| members.may_have(file));
         let ever = ever.map(|file| key(file.hash, &file.name)).collect();
         let current = folders_at(&histories, u64::MAX).into_iter();
         let mut parts = Vec::from_iter(
@@ -101,10 +101,10 @@ impl Layout {
     }
 }
 
-/// A recovered folder inherits all tombstones at once, so only the lost folder's history tells which files left last.
+/// The part of one folder, which continues those of the lost folders before it.
 fn part_of(history: &History, mark: Mark, all: &[History], keys: &mut Keys, members: &Members) -> Part {
     let mut part = Part::new(history, mark, keys.remove(&history.id).unwrap_or_default(), members);
-    if let Some((lost, _)) = history.follows.filter(|(lost, _)| part.is_inherited && keys.contains_key(lost))
+    if let Some((lost, _)) = history.follows.filter(|(lost, _)| keys.contains_key(lost))
         && let Some(lost) = all.iter().find(|other| other.id == lost)
         && let Some(mark) = lost.at(u64::MAX)
     {

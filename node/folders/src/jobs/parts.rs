@@ -21,25 +21,38 @@ pub struct Part {
     pub tree: Tree,
     /// If the whole job has left, the files of the last removal, at their paths.
     pub put_away: Option<Tree>,
-    /// The contents and the names in the shoot that the folder has ever had.
-    seen_contents: BTreeSet<Hash>,
+    /// For each content that the folder has ever had, the time at which it was last recorded as there and at home.
+    seen_ms: BTreeMap<Hash, u64>,
+    /// The names in the shoot that it has ever had.
     seen_names: BTreeSet<Path>,
     last_changed_ms: u64,
-    /// It has only ever had tombstones, which it inherited from a lost computer.
-    pub is_inherited: bool,
 }
 
 impl Part {
     /// The part at the moment `mark`, from the `keys` that have had a content of the shoot.
     pub fn new(history: &History, mark: Mark, keys: BTreeMap<Path, Past>, members: &Members) -> Self {
-        let states = keys.values().flatten().filter_map(|(_, item)| item.as_ref()?.file());
-        let seen = Vec::from_iter(states.filter(|file| members.has(file)));
-        let seen_contents = seen.iter().map(|file| file.hash).collect();
-        let seen_names = seen.iter().map(|file| file.name.clone()).collect();
-        let is_inherited = seen.iter().all(|file| file.presence == Presence::Removed);
-        let moments = BTreeSet::from_iter(keys.values().flatten().map(|(moment, _)| *moment));
-        let changes = history.moments.iter().filter(|mark| moments.contains(&mark.id));
-        let last_changed_ms = changes.map(|mark| mark.time_ms).max().unwrap_or(0);
+        let times = BTreeMap::from_iter(history.moments.iter().map(|mark| (mark.id, mark.time_ms)));
+        let mut seen_ms = BTreeMap::new();
+        let mut seen_names = BTreeSet::new();
+        let mut last_changed_ms = 0;
+        for past in keys.values() {
+            let own =
+                past.iter().skip_while(|(_, item)| !item.as_ref().is_some_and(|item| members.has_item(item)));
+            for (moment, item) in own {
+                let time_ms = times.get(moment).copied().unwrap_or(0);
+                last_changed_ms = time_ms.max(last_changed_ms);
+                let file = item.as_ref().and_then(Item::file);
+                let Some(file) = file.filter(|file| file.presence == Presence::There && members.has(file))
+                else {
+                    continue;
+                };
+                seen_names.insert(file.name.clone());
+                if !file.is_guest {
+                    let last = seen_ms.entry(file.hash).or_default();
+                    *last = time_ms.max(*last);
+                }
+            }
+        }
 
         let line = history.line(mark.id);
         let now = Vec::from_iter(keys.into_iter().filter_map(|(key, past)| {
@@ -53,23 +66,21 @@ impl Part {
         });
         let tree = confined(own.collect());
         let put_away = (!Source::of(tree.clone()).has_the_job()).then_some(last_removed);
-        Self {
-            history: history.clone(),
-            tree,
-            put_away,
-            seen_contents,
-            seen_names,
-            last_changed_ms,
-            is_inherited,
-        }
+        Self { history: history.clone(), tree, put_away, seen_ms, seen_names, last_changed_ms }
     }
 
-    /// Takes over the last removal of the `lost` folder that this one has inherited.
-    pub fn continue_from(&mut self, lost: Self) {
-        if lost.put_away.is_some() {
+    /// Adds the past of the `lost` folder that this one has inherited. That brought all tombstones at once, so only the lost folder's
+    /// history tells which files left last.
+    pub fn continue_from(&mut self, mut lost: Self) {
+        let is_inherited =
+            |(_, file): (_, &FileItem)| !file.is_guest && !self.seen_ms.contains_key(&file.hash);
+        if lost.put_away.is_some() && self.put_away.iter().flat_map(files).any(is_inherited) {
             self.put_away = lost.put_away;
             self.last_changed_ms = lost.last_changed_ms;
         }
+        lost.seen_ms.append(&mut self.seen_ms);
+        self.seen_ms = lost.seen_ms;
+        self.seen_names.append(&mut lost.seen_names);
     }
 
     fn live(&self) -> impl Iterator<Item = (&Path, &FileItem)> {
@@ -80,7 +91,7 @@ impl Part {
     /// has gone to another computer.
     fn is_superseded_by(&self, later: &Self) -> bool {
         let is_seen = |(_, file): (_, &FileItem)| {
-            later.seen_contents.contains(&file.hash) || later.seen_names.contains(&file.name)
+            later.seen_ms.contains_key(&file.hash) || later.seen_names.contains(&file.name)
         };
         [self, later].iter().all(|part| part.history.subject == Subject::Watched)
             && self.history.studio != later.history.studio
@@ -89,41 +100,49 @@ impl Part {
             && self.live().all(is_seen)
     }
 
-    /// The photos that were removed while the job stayed here.
-    fn rejects(&self) -> impl Iterator<Item = &FileItem> {
-        let last = BTreeSet::from_iter(self.put_away.iter().flat_map(files).map(|(_, file)| file.hash));
+    /// The photos that were removed while the job stayed here. One that came to another folder of this studio later was moved.
+    fn rejects(&self, all: &[Self]) -> Vec<&FileItem> {
+        let kept = self.put_away.iter().flat_map(files).chain(self.live());
+        let kept = BTreeSet::from_iter(kept.map(|(_, file)| file.hash));
+        let neighbours =
+            Vec::from_iter(all.iter().filter(|other| other.history.studio == self.history.studio));
+        let has_moved =
+            |content| neighbours.iter().any(|other| other.seen_ms.get(content) > self.seen_ms.get(content));
         let removed = files(&self.tree)
             .filter(|(key, file)| file.presence == Presence::Removed && is_frame(path_of(key)));
-        removed.map(|(_, file)| file).filter(move |file| !file.is_guest && !last.contains(&file.hash))
+        let removed = removed.map(|(_, file)| file).filter(|file| !file.is_guest);
+        removed.filter(|file| !kept.contains(&file.hash) && !has_moved(&file.hash)).collect()
     }
 }
 
-/// The last state of the job in each folder that it has left, without the photos that were culled where it went from there.
+/// The last state of the job in each folder that it has left, without the photos that were culled in another.
 pub fn last_states(parts: &[Part]) -> Vec<(HistoryId, Tree)> {
+    let rejects =
+        BTreeSet::from_iter(parts.iter().flat_map(|part| part.rejects(parts)).map(|file| file.hash));
     let last_state = |part: &Part| {
         let mut tree = part.put_away.clone()?;
-        let later = || parts.iter().filter(|other| other.last_changed_ms > part.last_changed_ms);
-        let kept = later().flat_map(|other| other.put_away.iter().flat_map(files).chain(other.live()));
-        let kept = BTreeSet::from_iter(kept.map(|(_, file)| file.hash));
-        let rejects = BTreeSet::from_iter(later().flat_map(Part::rejects).map(|file| file.hash));
-        remove_photos(&mut tree, |content| rejects.contains(&content) && !kept.contains(&content));
+        remove_photos(&mut tree, |content| rejects.contains(&content));
         Some((part.history.id, tree))
     };
     parts.iter().filter_map(last_state).collect()
 }
 
-/// The files that the last removal among `records` took, as they lay. Each record comes with the id of its moment.
+/// The files that left with the last photos among `records` or after them, as they lay.
+/// Each record comes with the id of its moment.
 fn last_removed(history: &History, records: &[(u64, Path, Item)], members: &Members) -> Tree {
     let removed = records.iter().filter_map(|(moment, key, item)| {
         let file = item.file().filter(|file| file.presence == Presence::Removed && members.has(file))?;
         Some((*moment, key, file))
     });
-    let Some(last) = removed.clone().map(|(moment, ..)| moment).max() else { return Tree::new() };
+    let last =
+        removed.clone().max_by_key(|(moment, key, file)| (!file.is_guest, is_frame(path_of(key)), *moment));
+    let Some((last, ..)) = last else { return Tree::new() };
     // A large removal is written as several moments, each but the last of which is marked as continued.
-    let earlier = history.moments.iter().rev().skip_while(|mark| mark.id != last).skip(1);
-    let parts =
-        BTreeSet::from_iter(earlier.take_while(|mark| mark.continued).map(|mark| mark.id).chain([last]));
-    let of_last = removed.filter(|(moment, ..)| parts.contains(moment));
+    let mut wholes = history.moments.split_inclusive(|mark| !mark.continued);
+    let whole = wholes.find(|parts| parts.iter().any(|mark| mark.id == last)).unwrap_or_default();
+    let parts = BTreeSet::from_iter(whole.iter().map(|mark| mark.id).chain([last]));
+    let of_last =
+        removed.filter(|(moment, _, file)| parts.contains(moment) || (*moment > last && !file.is_guest));
     of_last.map(|(_, key, file)| (path_of(key).to_vec(), Item::File(bare(file, Presence::There)))).collect()
 }
 
@@ -147,9 +166,9 @@ impl Outdated {
             if own.iter().all(|part| part.put_away.is_some()) {
                 continue;
             }
-            let kept =
-                BTreeSet::from_iter(own.iter().flat_map(|part| part.live()).map(|(_, file)| file.hash));
-            let rejects = culler.rejects().filter(|file| !kept.contains(&file.hash));
+            let current = own.iter().filter(|part| !folders.contains(&part.history.id));
+            let kept = BTreeSet::from_iter(current.flat_map(|part| part.live()).map(|(_, file)| file.hash));
+            let rejects = culler.rejects(parts).into_iter().filter(|file| !kept.contains(&file.hash));
             let rejects = BTreeMap::from_iter(rejects.map(|file| (file.hash, id(file))));
             for other in others {
                 // Lineage decides for copies of one file, as long as the job is in the culler's folder.

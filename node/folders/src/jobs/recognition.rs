@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::journal::FileItem;
 
-use super::names::{is_default_name, is_named_like, is_year_or_month, names_for};
+use super::names::{is_default_name, is_named_like, is_year_or_month, job_of, names_for};
 use super::shoots::{Fingerprint, Shoot, Shoots};
 use crate::names::normal_name;
 use crate::tree::{Path, ancestors, is_frame, join, last_name, parent, path_of};
@@ -145,10 +145,12 @@ impl<'a, E> NewJobs<'a, E> {
         let mut all = own.clone();
         for keys in histories.values() {
             let is_at_home = |file: &FileItem| !file.is_guest && own.contains(&file.shoot);
-            let at_home = keys.iter().filter(|(_, past)| {
-                past.iter().filter_map(|(_, item)| item.as_ref()?.file()).any(is_at_home)
+            let records = keys.iter().flat_map(|(key, past)| {
+                past.iter().filter_map(move |(_, item)| Some((path_of(key), item.as_ref()?.file()?)))
             });
-            all.extend(later_names(&Vec::from_iter(at_home.map(|(key, _)| path_of(key))), own));
+            let at_home = Vec::from_iter(records.filter(|(_, file)| is_at_home(file)));
+            all.extend(at_home.iter().filter_map(|(path, file)| name_of_job(path, file)));
+            all.extend(later_names(&Vec::from_iter(at_home.iter().map(|(path, _)| *path)), own));
         }
         // Every job may have been "untitled folder" once.
         all.retain(|name| !is_default_name(name));
@@ -187,6 +189,12 @@ impl<'a, E> NewJobs<'a, E> {
         }
         files
     }
+}
+
+/// The name of the job that a file lies in, if its name in the shoot starts there. That rules out a folder that holds several clients.
+fn name_of_job(path: &[u8], file: &FileItem) -> Option<String> {
+    let job = job_of(path);
+    (join(job, &file.name) == path).then(|| String::from_utf8_lossy(last_name(job)).into_owned())
 }
 
 /// The other names of a shoot's folder, from the paths that its files have had: `Smith/RAW/1.CR3` and `Miller/RAW/1.CR3` give "Miller".

@@ -5,17 +5,29 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Item, Presence};
+use serde::{Deserialize, Serialize};
 
 use super::guests::in_other_jobs;
 use super::names::{is_named_like, is_year_or_month, names_for};
-use super::shoots::{Members, Shoot, Shoots};
+use super::shoots::{Shoot, Shoots};
 use crate::names::{caseless, normal_name};
 use crate::scan::Scan;
 use crate::snapshot::Snapshot;
-use crate::tree::{Edits, Path, Tree, ancestors, files, is_frame, is_within, last_name, on_disk, parent};
+use crate::tree::{
+    Edits, Path, Tree, ancestors, files, is_frame, is_within, join, last_name, on_disk, parent,
+};
 
-/// The recorded names of the shoots that may no longer match a folder, each with whether its photos lay in a job named like it.
-pub type Disturbed = BTreeMap<String, bool>;
+/// The shoots that may no longer match a folder, by their recorded names.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Disturbed(BTreeMap<String, Disturbance>);
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Disturbance {
+    /// The folders that its photos lay in, and those above them.
+    former_folders: BTreeSet<String>,
+    /// Photos have moved within the folder. Otherwise they have only left it.
+    has_moved: bool,
+}
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Regrouping {
@@ -41,66 +53,80 @@ pub enum TransferKind {
     Split(BTreeSet<Hash>),
 }
 
-/// The shoots whose own photos have moved to another folder, or have left one without photos. The jobs that photos went to count by
-/// their names, because another studio may have made shoots of them already.
-pub fn disturbed_by(scan: &Scan, next: &Snapshot) -> Disturbed {
-    let moved = next.moved.iter().filter(|(from, to)| parent(from) != parent(to)).map(|(from, _)| from);
-    let with_photos =
-        BTreeSet::from_iter(scan.found.keys().filter(|path| is_frame(path)).map(|path| parent(path)));
-    let gone = scan.gone().map(|(path, _)| path);
-    let last = gone.filter(|path| next.edits.contains_key(*path) && !with_photos.contains(parent(path)));
-    let mut shoots =
-        shoots_of(moved.chain(last).filter_map(|path| Some((path, on_disk(scan.record(path)?)?))));
-    for (from, to) in next.moved.iter().filter(|(_, to)| is_frame(to)) {
-        if let Some(job) = ancestors(to).rfind(|folder| !is_year_or_month(folder) && !is_within(from, folder))
-        {
-            shoots.entry(String::from_utf8_lossy(last_name(job)).into_owned()).or_default();
+impl Disturbed {
+    /// The shoots whose own photos `next` moves to another subfolder, or whose last photos in a subfolder it removes.
+    pub fn by(scan: &Scan, next: &Snapshot) -> Self {
+        let with_photos =
+            BTreeSet::from_iter(scan.found.keys().filter(|path| is_frame(path)).map(|path| parent(path)));
+        let gone = scan
+            .gone()
+            .filter(|(path, _)| next.edits.contains_key(*path) && !with_photos.contains(parent(path)));
+        let mut shoots = Self::by_leaving(gone);
+        for (from, _) in next.moved.iter().filter(|(from, to)| is_frame(to) && parent(from) != parent(to)) {
+            shoots.note(scan.record(from).and_then(on_disk).map(|file| (from, file)).into_iter(), true);
+        }
+        shoots
+    }
+
+    pub fn by_leaving<'a>(records: impl Iterator<Item = (&'a Path, &'a FileItem)>) -> Self {
+        let mut shoots = Self::default();
+        shoots.note(records, false);
+        shoots
+    }
+
+    fn note<'a>(&mut self, records: impl Iterator<Item = (&'a Path, &'a FileItem)>, has_moved: bool) {
+        for (path, file) in records.filter(|(path, file)| is_frame(path) && !file.is_guest) {
+            let known = self.0.entry(file.shoot.clone()).or_default();
+            known
+                .former_folders
+                .extend(ancestors(path).map(|folder| String::from_utf8_lossy(folder).into_owned()));
+            known.has_moved |= has_moved;
         }
     }
-    shoots
-}
 
-/// The edits that put guests at home in a job named like `shoot`, after another studio has split them off into it. `part` are that
-/// shoot's records in one folder.
-pub fn adopt_split_off(part: &Tree, shoot: &Shoot) -> Edits {
-    let split_off = files(part).filter(|(path, file)| {
-        file.is_guest
-            && !shoot.names.contains(&normal_name(&file.shoot))
-            && ancestors(path).any(|folder| is_named_like(folder, &shoot.title))
-    });
-    split_off.map(|(key, file)| (key.clone(), at_home(file, &shoot.title))).collect()
-}
-
-fn at_home(file: &FileItem, shoot: &str) -> Option<Item> {
-    Some(Item::File(FileItem { shoot: shoot.to_owned(), is_guest: false, ..file.clone() }))
-}
-
-/// The shoots of the photos among `records` that are at home there.
-pub fn shoots_of<'a>(records: impl Iterator<Item = (&'a Path, &'a FileItem)>) -> Disturbed {
-    let mut shoots = Disturbed::new();
-    for (path, file) in records.filter(|(path, file)| is_frame(path) && !file.is_guest) {
-        let was_named = ancestors(path).any(|folder| is_named_like(folder, &file.shoot));
-        *shoots.entry(file.shoot.clone()).or_default() |= was_named;
+    pub fn add(&mut self, more: &Self) {
+        for (shoot, new) in &more.0 {
+            let known = self.0.entry(shoot.clone()).or_default();
+            known.former_folders.extend(new.former_folders.iter().cloned());
+            known.has_moved |= new.has_moved;
+        }
     }
-    shoots
-}
 
-/// Whether `shoot` takes the name of its folder. The shoot of a card has the name that the owner typed, and so has one that she has
-/// renamed since its files were recorded.
-pub fn is_named_by_folder(shoot: &Shoot, disturbed: &Disturbed) -> bool {
-    disturbed.iter().any(|(name, was_named)| *was_named && normal_name(name) == shoot.title)
-        && shoot.photos().all(|photo| !photo.is_from_card)
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Whether the shoot with these present and former `names` is one of them.
+    pub fn includes(&self, names: &BTreeSet<String>) -> bool {
+        self.0.keys().any(|name| names.contains(&normal_name(name)))
+    }
+
+    fn of<'a>(&'a self, shoot: &'a Shoot) -> impl Iterator<Item = &'a Disturbance> {
+        self.0.iter().filter(|(name, _)| shoot.names.contains(&normal_name(name))).map(|(_, how)| how)
+    }
+
+    /// Whether `shoot` takes the name of its folder. The shoot of a card has the name that the owner typed, and so has one that is
+    /// not named like the folder which its photos came from.
+    pub fn is_named_by_folder(&self, shoot: &Shoot) -> bool {
+        let mut folders = self.of(shoot).flat_map(|how| &how.former_folders);
+        folders.any(|folder| is_named_like(folder.as_bytes(), &shoot.title))
+            && shoot.photos().all(|photo| !photo.is_from_card)
+    }
+
+    /// `part` are the records of `shoot` in the folder. A job that has only left causes none: the copies that stay behind, as in a
+    /// portfolio, must not take its name or its photos.
+    pub fn mismatches(&self, shoot: &Shoot, part: &Tree) -> Vec<Mismatch> {
+        if !self.of(shoot).any(|how| how.has_moved) {
+            return Vec::new();
+        }
+        decide(part, &shoot.names, self.is_named_by_folder(shoot)).into_iter().map(Mismatch).collect()
+    }
 }
 
 /// A rename or split that makes a shoot match one of its folders.
 pub struct Mismatch(Regrouping);
 
 impl Mismatch {
-    /// `part` are the shoot's records in one folder.
-    pub fn all(part: &Tree, names: &BTreeSet<String>, is_named_by_folder: bool) -> Vec<Self> {
-        decide(part, names, is_named_by_folder).into_iter().map(Self).collect()
-    }
-
     /// The folder that the photos lie in now.
     pub fn job(&self) -> &Path {
         let (Regrouping::Rename { job } | Regrouping::Split { job, .. }) = &self.0;
@@ -224,11 +250,27 @@ async fn name_for<E>(job: &[u8], shoot: &Shoot, library: &dyn Shoots<E>) -> Resu
     }
 }
 
-/// The edits that put the files of the `former` shoots at home in a job, if `shoot` has them now. `in_job` are the job's records.
-pub fn relabel(in_job: &Tree, former: &BTreeSet<String>, shoot: &str, members: &Members) -> Edits {
-    let moved = files(in_job)
-        .filter(|(_, file)| former.contains(&file.shoot) && members.contents.contains_key(&file.hash));
-    moved.map(|(key, file)| (key.clone(), at_home(file, shoot))).collect()
+/// The edits that give `shoot` the files of the `former` shoots and the guests in `job`, as far as it has them now. `records` are the
+/// folder's records of its contents. Tombstones get the new name wherever they are, because a merge knows a cull by its shoot.
+pub fn relabel(job: &[u8], records: &Tree, former: &BTreeSet<String>, shoot: &str) -> Edits {
+    let mut edits = Edits::new();
+    for (key, file) in files(records) {
+        let mut new = FileItem { shoot: shoot.to_owned(), ..file.clone() };
+        let is_meant = if file.presence == Presence::Removed {
+            former.contains(&file.shoot)
+        } else {
+            new.is_guest = false;
+            // A copy from another folder has its whole path for a name.
+            if let Some(name) = file.name.strip_prefix(&join(job, b"")[..]).filter(|_| file.is_guest) {
+                new.name = name.to_vec();
+            }
+            is_within(key, job) && (file.is_guest || former.contains(&file.shoot))
+        };
+        if is_meant && new != *file {
+            edits.insert(key.clone(), Some(Item::File(new)));
+        }
+    }
+    edits
 }
 
 #[cfg(test)]

@@ -13,9 +13,6 @@ use super::regrouping::{Transfer, TransferKind, rename_after, resident};
 use super::shoots::{Shoot, Shoots};
 use crate::tree::{Path, Tree, files, is_frame, path_of};
 
-/// Fewer photos that left together may be in a portfolio by chance, unless that has most of the shoot.
-const MIN_PHOTOS: usize = 5;
-
 /// The photos that left a folder last, when their whole job had left it.
 pub struct LastPhotos(pub BTreeSet<Hash>);
 
@@ -58,10 +55,9 @@ impl LastPhotos {
     ) -> Result<Option<Reunion>, E> {
         let own = shoot.photo_contents();
         let theirs = BTreeSet::from_iter(photos(in_job).map(|(_, file)| file.hash));
-        let is_enough = self.0.len() >= MIN_PHOTOS || 2 * theirs.len() > own.len();
         let is_recognised =
             photos(in_job).any(|(_, file)| !file.is_guest && shoot.names.contains(&file.shoot));
-        if is_recognised || !is_enough || !theirs.is_subset(&own) {
+        if is_recognised || theirs.len() < 2 || !theirs.is_subset(&own) {
             return Ok(None);
         }
         let mut former = shoot.names.clone();

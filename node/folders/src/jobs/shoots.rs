@@ -109,6 +109,12 @@ impl Members {
             .is_some_and(|was_moved| self.is_named_by(file) || (*was_moved && !is_of_another()))
     }
 
+    /// The same, but a record counts even if another shoot with its content and its shoot's name could have it. Many shoots were
+    /// "untitled folder" once.
+    pub fn may_have(&self, file: &FileItem) -> bool {
+        self.contents.get(&file.hash).is_some_and(|was_moved| *was_moved || self.is_named_by(file))
+    }
+
     pub fn has_item(&self, item: &Item) -> bool {
         item.file()
             .is_some_and(|file| self.has(file) || file.other.as_ref().is_some_and(|other| self.has(other)))

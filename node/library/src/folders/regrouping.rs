@@ -3,10 +3,10 @@
 use std::sync::atomic::Ordering;
 
 use safelight_common::Failure;
-use safelight_folders::jobs::regrouping::{Disturbed, adopt_split_off};
+use safelight_folders::jobs::regrouping::Disturbed;
 use safelight_folders::jobs::reunion::LastPhotos;
-use safelight_folders::jobs::shoots::{Members, Shoot};
-use safelight_folders::tree::{Edits, Tree, apply};
+use safelight_folders::jobs::shoots::Members;
+use safelight_folders::tree::{Edits, Tree};
 
 use crate::checkout::folder::Folder;
 use crate::checkout::origins::history_path;
@@ -18,11 +18,7 @@ impl Folder {
         if disturbed.is_empty() || !self.has_jobs() {
             return self.record(edits);
         }
-        self.change(edits, |state| {
-            for (shoot, was_named) in disturbed {
-                *state.disturbed_shoots.entry(shoot.clone()).or_default() |= was_named;
-            }
-        })?;
+        self.change(edits, |state| state.disturbed_shoots.add(disturbed))?;
         self.library.watches.regrouped.raise();
         Ok(())
     }
@@ -32,26 +28,21 @@ impl Folder {
         Ok(self.store().folder(self.id)?.map(|state| state.disturbed_shoots).unwrap_or_default())
     }
 
-    /// Notes that the `done` shoots match the folder, unless its records have changed since `revision`. Returns whether it did. Blocks.
-    pub fn note_regrouped(&self, done: &Disturbed, revision: u64) -> Result<bool, Failure> {
+    /// Notes that all shoots match the folder, unless its records have changed since `revision`. Returns whether it did. Blocks.
+    pub fn note_regrouped(&self, revision: u64) -> Result<bool, Failure> {
         let _alone = self.lock();
         if self.revision() != revision {
             return Ok(false);
         }
-        self.store().change_folder(self.id, &Edits::new(), |state| {
-            state.disturbed_shoots.retain(|shoot, _| !done.contains_key(shoot))
-        })?;
+        self.store()
+            .change_folder(self.id, &Edits::new(), |state| state.disturbed_shoots = Disturbed::default())?;
         Ok(true)
     }
 
-    /// The records of `shoot`, after those that another studio has split off into it are put at home. Blocks.
-    pub fn part_of(&self, shoot: &Shoot, members: &Members) -> Result<Tree, Failure> {
-        let _alone = self.lock();
+    /// The records of a shoot, at a cost that grows with that shoot alone. Blocks.
+    pub fn part_of(&self, members: &Members) -> Result<Tree, Failure> {
         let mut part = self.recorded_with(&members.contents.keys().copied().collect())?;
         part.retain(|_, item| item.file().is_some_and(|file| members.has(file)));
-        let edits = adopt_split_off(&part, shoot);
-        self.record(&edits)?;
-        apply(&mut part, edits);
         Ok(part)
     }
 

@@ -135,3 +135,31 @@ fn remove_watches(queue: &OwnedFd, watches: &mut Watches, is_obsolete: impl Fn(i
         let _ = remove_watch(queue, number);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn a_renamed_folder_is_heard_at_its_new_path_and_one_that_left_is_not() {
+        let root = tempfile::tempdir().expect("a folder");
+        let top = root.path().join("top");
+        let [smith, miller, jones] = ["Smith", "Miller", "Jones"].map(Path::new);
+        for job in [smith, jones] {
+            fs::create_dir_all(top.join(job)).expect("made");
+        }
+        let listener = Listener::default();
+        assert!(listener.listen(&top, [jones, smith].into_iter()));
+
+        fs::rename(top.join(smith), top.join(miller)).expect("renamed");
+        fs::rename(top.join(jones), root.path().join(jones)).expect("moved out");
+        assert_eq!(listener.take().trees, [smith, miller, jones].map(Path::to_owned).into());
+        assert!(listener.update(&top, &[miller], &[smith, jones].into()));
+
+        fs::write(top.join("Miller/1.xmp"), "edited").expect("saved");
+        fs::write(root.path().join("Jones/1.xmp"), "edited").expect("saved");
+        assert_eq!(listener.take(), Changed::right_in(miller));
+    }
+}

@@ -1,6 +1,6 @@
 //! The recorded trees of this computer's folders, and which of their changes the journal lacks.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::path::Path;
 
@@ -81,7 +81,7 @@ pub struct FolderState {
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub same_on_share: BTreeSet<[u8; 32]>,
     /// The shoots whose photos have moved or left, and that have yet to follow.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "Disturbed::is_empty")]
     pub disturbed_shoots: Disturbed,
 }
 
@@ -307,7 +307,7 @@ impl Store {
             pending_samples: Vec::new(),
             is_deleted: false,
             same_on_share: BTreeSet::new(),
-            disturbed_shoots: BTreeMap::new(),
+            disturbed_shoots: Disturbed::default(),
             is_outdated: false,
             inner_drives: Vec::new(),
         };

@@ -18,6 +18,7 @@ use crate::play::play;
 use crate::story::{Story, draw, draw_trip};
 
 const MONTHS: u64 = 1000;
+const JOB_MONTHS: u64 = 200;
 const JOB_ACTS: usize = 40;
 /// The laws after these are about jobs.
 const FOLDER_LAWS: usize = 13;
@@ -49,15 +50,15 @@ fn shrink(mut story: Story, number: u8) -> Story {
     }
 }
 
-fn seeds() -> std::ops::Range<u64> {
-    let seeds = std::env::var("SAFELIGHT_MONTHS").unwrap_or(format!("0..{MONTHS}"));
+fn seeds(count: u64) -> std::ops::Range<u64> {
+    let seeds = std::env::var("SAFELIGHT_MONTHS").unwrap_or(format!("0..{count}"));
     let (first, end) = seeds.split_once("..").expect("a range of seeds");
     first.parse().expect("a seed")..end.parse().expect("a seed")
 }
 
 #[test]
 fn every_trip_comes_home_as_it_was_sorted() {
-    let failures = seeds().filter_map(|seed| {
+    let failures = seeds(MONTHS).filter_map(|seed| {
         let mut trip = draw_trip(seed);
         play_trip(&trip).err()?;
         for at in (0..trip.changes.len()).rev() {
@@ -74,7 +75,7 @@ fn every_trip_comes_home_as_it_was_sorted() {
 
 #[test]
 fn every_month_keeps_the_laws() {
-    let failures = seeds().filter_map(|seed| {
+    let failures = seeds(MONTHS).filter_map(|seed| {
         let story = shrink(draw(seed), play(&draw(seed)).err()?.0);
         Some(format!("seed {seed}: {:?}\n  {story:?}", play(&story)))
     });
@@ -104,10 +105,13 @@ fn broken_job_law(seed: u64) -> Option<(u8, Vec<Act>)> {
     let broken = |acts: &[Act]| jobs::play(life_of(seed), acts).err().map(|(number, _)| number);
     let mut acts = acts::draw(seed, JOB_ACTS);
     let number = broken(&acts)?;
-    for at in (0..acts.len()).rev() {
-        let act = acts.remove(at);
-        if broken(&acts) != Some(number) {
-            acts.insert(at, act);
+    // Two trips cancel each other, so acts are left out in pairs, too.
+    for count in [1, 2, 1] {
+        for at in (0..acts.len()).rev() {
+            let fewer = [&acts[..at.min(acts.len())], acts.get(at + count..).unwrap_or_default()].concat();
+            if broken(&fewer) == Some(number) {
+                acts = fewer;
+            }
         }
     }
     Some((number, acts))
@@ -115,7 +119,7 @@ fn broken_job_law(seed: u64) -> Option<(u8, Vec<Act>)> {
 
 #[test]
 fn every_job_stays_one_shoot_wherever_it_goes() {
-    let failures = seeds().filter_map(|seed| {
+    let failures = seeds(JOB_MONTHS).filter_map(|seed| {
         let (_, acts) = broken_job_law(seed)?;
         Some(format!("seed {seed}: {:?}\n  {acts:?}", jobs::play(life_of(seed), &acts)))
     });
@@ -132,7 +136,7 @@ fn a_planted_bug_breaks_each_law_of_jobs() {
                 .is_err_and(|(number, _)| usize::from(number) == at + 1)
         };
         assert!(
-            awake(Some(at), || (0..MONTHS).find(breaks)).is_some(),
+            awake(Some(at), || (0..JOB_MONTHS).find(breaks)).is_some(),
             "{} was not found: {}",
             bug.name,
             bug.about

@@ -231,11 +231,10 @@ impl Studio {
             lost: &BTreeSet::new(),
             is_trusted: self.is_trusted,
         };
-        let first = snapshot(&scan, &self.settling, &cx);
         if self.jobs.is_some() {
-            self.store_by_job(&scan, first, world);
+            self.store_by_job(&scan, &cx, world);
         } else {
-            self.store(first, mishap, world);
+            self.store(snapshot(&scan, &self.settling, &cx), mishap, world);
         }
         if has_crashed {
             self.restart(world);
@@ -243,7 +242,7 @@ impl Studio {
         }
         let mut next = snapshot(&scan, &self.settling, &cx);
         if let Some(jobs) = &mut self.jobs {
-            jobs.note(&scan, &mut next);
+            jobs.note(&scan, &self.settling, &mut next);
         }
         self.settling.0.retain(|path, _| !next.done.contains(path));
         self.held = next.held;

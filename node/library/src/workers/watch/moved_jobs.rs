@@ -10,7 +10,7 @@ use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_folders::history::{History, Keys};
 use safelight_folders::jobs::departures::{Departures, absent_near, seen_leaving};
 use safelight_folders::jobs::records::ReadFolder;
-use safelight_folders::jobs::regrouping::shoots_of;
+use safelight_folders::jobs::regrouping::Disturbed;
 use safelight_folders::scan::Scan;
 use safelight_folders::snapshot::Snapshot;
 use safelight_folders::tree::files;
@@ -88,7 +88,10 @@ fn accept_moves(folder: &Folder) -> Result<(), Failure> {
         last_seen_ms: folder.shared.seen_before_ms.load(Ordering::Relaxed),
     };
     let edits = departures.accept()?;
-    folder.record_disturbing(&edits, &shoots_of(files(&absent).filter(|(path, _)| edits.contains_key(*path))))
+    folder.record_disturbing(
+        &edits,
+        &Disturbed::by_leaving(files(&absent).filter(|(path, _)| edits.contains_key(*path))),
+    )
 }
 
 /// This computer's other folders that are plugged in, by their histories. Blocks.

@@ -10,7 +10,7 @@ use safelight_common::{Content, Failure, Notice, blocking, notice, wall_millis};
 use safelight_core::files::{Rank, is_photo, split};
 use safelight_folders::disk::Stat;
 use safelight_folders::jobs::guests::mark_guests;
-use safelight_folders::jobs::regrouping::disturbed_by;
+use safelight_folders::jobs::regrouping::Disturbed;
 use safelight_folders::scan::Scan;
 use safelight_folders::settling::{Reading, Settling};
 use safelight_folders::snapshot::{Context, Snapshot, rotten, snapshot};
@@ -76,6 +76,9 @@ impl Round<'_> {
         self.compare_photos(&due).await?;
         let sound = Arc::new(self.sound_contents().await?);
         let mut next = self.snapshot(&sound).await?;
+        if self.adopt_labels(&next).await? {
+            next = self.snapshot(&sound).await?;
+        }
         next.to_store.extend(unread.into_iter().map(|path| (path, None)));
         if self.store(&next).await? {
             next = self.snapshot(&sound).await?;
@@ -106,7 +109,7 @@ impl Round<'_> {
                 {
                     return Ok(None);
                 }
-                folder.record_disturbing(&next.edits, &disturbed_by(&scan, &next))?;
+                folder.record_disturbing(&next.edits, &Disturbed::by(&scan, &next))?;
                 Ok(Some(next))
             })
             .await?;
@@ -253,7 +256,7 @@ impl Round<'_> {
             };
             let mut next = snapshot(&scan, &settling, &cx);
             if has_guests && !next.moved.is_empty() {
-                mark_guests(&scan, &mut next);
+                mark_guests(&scan, &settling, &mut next);
             }
             (next, settling)
         })

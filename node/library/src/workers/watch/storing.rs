@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 
 use safelight_common::{Content, Failure, blocking, notice};
 use safelight_folders::jobs::arrivals::{Arrivals, Label, Labels};
+use safelight_folders::jobs::guests::labelled_elsewhere;
 use safelight_folders::jobs::records::in_jobs;
 use safelight_folders::settling::{Likeness, Reading};
 use safelight_folders::snapshot::Snapshot;
@@ -81,6 +82,20 @@ impl<'a> Round<'a> {
         }
         due.retain(|path| self.settling.reading(path).is_none());
         Ok(())
+    }
+
+    /// Gives moved files the labels that another studio has given them at their new paths. Returns whether there were any.
+    pub async fn adopt_labels(&mut self, next: &Snapshot) -> Result<bool, Failure> {
+        if self.one_shoot().is_some() {
+            return Ok(false);
+        }
+        let library = StoredShoots { engine: &self.folder.library.engine, drive: None };
+        let labelled = labelled_elsewhere(&self.settling, next, &library).await?;
+        let has_any = !labelled.is_empty();
+        for (path, reading) in labelled {
+            self.settling.note(&path, Some(reading));
+        }
+        Ok(has_any)
     }
 
     /// Returns whether there was anything to store.

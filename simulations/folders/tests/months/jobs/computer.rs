@@ -6,17 +6,15 @@ use std::convert::Infallible;
 use folder_simulations::history::History;
 use folder_simulations::jobs::arrivals::{Arrivals, Label};
 use folder_simulations::jobs::departures::{Departures, absent_near, seen_leaving};
-use folder_simulations::jobs::guests::mark_guests;
+use folder_simulations::jobs::guests::{labelled_elsewhere, mark_guests};
 use folder_simulations::jobs::records::{ReadFolder, in_jobs};
-use folder_simulations::jobs::regrouping::{
-    Disturbed, Mismatch, adopt_split_off, disturbed_by, is_named_by_folder, relabel, shoots_of,
-};
+use folder_simulations::jobs::regrouping::{Disturbed, relabel};
 use folder_simulations::jobs::reunion::LastPhotos;
 use folder_simulations::jobs::shoots::Shoot;
 use folder_simulations::merge::{Side, sort_like};
 use folder_simulations::scan::Scan;
-use folder_simulations::settling::Reading;
-use folder_simulations::snapshot::Snapshot;
+use folder_simulations::settling::{Reading, Settling};
+use folder_simulations::snapshot::{Context, Snapshot, snapshot};
 use folder_simulations::tree::{Path, Tree, apply, files, is_within};
 use folder_simulations::wanted::Job;
 use safelight_proto::journal::{FileItem, Item, Subject};
@@ -39,24 +37,25 @@ pub struct JobState {
 }
 
 impl JobState {
-    fn disturb(&mut self, shoots: Disturbed) {
-        for (shoot, was_named) in shoots {
-            *self.disturbed.entry(shoot).or_default() |= was_named;
-        }
-    }
-
     /// Completes the snapshot that a round is about to record.
-    pub fn note(&mut self, scan: &Scan, next: &mut Snapshot) {
-        mark_guests(scan, next);
-        self.disturb(disturbed_by(scan, next));
+    pub fn note(&mut self, scan: &Scan, settling: &Settling, next: &mut Snapshot) {
+        mark_guests(scan, settling, next);
+        self.disturbed.add(&Disturbed::by(scan, next));
         self.seen_leaving.extend(seen_leaving(scan, next));
     }
 }
 
 impl Studio {
-    /// Stores the files that `next` lists, each in its shoot.
-    pub fn store_by_job(&mut self, scan: &Scan, mut next: Snapshot, world: &mut World) {
-        mark_guests(scan, &mut next);
+    /// Stores the files that a snapshot lists, each in its shoot.
+    pub fn store_by_job(&mut self, scan: &Scan, cx: &Context<'_>, world: &mut World) {
+        let first = snapshot(scan, &self.settling, cx);
+        for (path, reading) in
+            decided(labelled_elsewhere(&self.settling, &first, &Lookups(world, &self.drive)))
+        {
+            self.settling.note(&path, Some(reading));
+        }
+        let mut next = snapshot(scan, &self.settling, cx);
+        mark_guests(scan, &self.settling, &mut next);
         let arrivals = Arrivals {
             scan,
             settling: &self.settling,
@@ -96,7 +95,8 @@ impl Studio {
 
     fn note_shoot(&mut self, job: &[u8], former: &BTreeSet<String>, title: &str, world: &mut World) {
         let members = world.library.members(&world.library.shoot(title).expect("files went to it"));
-        let edits = relabel(&self.recorded_below(job), former, title, &members);
+        let edits =
+            relabel(job, &self.recorded(|_, file| members.contents.contains_key(&file.hash)), former, title);
         apply(&mut self.home.tree, edits);
         self.publish(world);
     }
@@ -110,8 +110,7 @@ impl Studio {
         members.add_split_off(&self.home.tree, &world.keys_with(&contents));
         if files(&self.home.tree).any(|(_, file)| members.has(file)) {
             let others = world.layout(&members).into_merge_sources(history.studio, &history.folder);
-            let timelines =
-                Vec::from_iter(others.iter().map(|(other, _)| world.timeline(other.id, u64::MAX)));
+            let timelines = Vec::from_iter(others.iter().map(|(other, _)| world.timeline_since_first(other)));
             let sides = Vec::from_iter(
                 others.iter().zip(&timelines).map(|((_, tree), timeline)| Side { tree, timeline }),
             );
@@ -198,7 +197,10 @@ impl Computer {
         };
         let Ok(edits) = departures.accept();
         let studio = self.at(folder);
-        studio.job_state().disturb(shoots_of(files(&absent).filter(|(path, _)| edits.contains_key(*path))));
+        studio
+            .job_state()
+            .disturbed
+            .add(&Disturbed::by_leaving(files(&absent).filter(|(path, _)| edits.contains_key(*path))));
         studio.job_state().seen_leaving.retain(|path| absent.contains_key(path) && !edits.contains_key(path));
         apply(&mut studio.home.tree, edits);
         studio.publish(world);
@@ -207,18 +209,15 @@ impl Computer {
     fn regroup(&mut self, folder: Folder, world: &mut World) {
         let disturbed = std::mem::take(&mut self.at(folder).job_state().disturbed);
         for title in world.library.titles() {
-            let is_disturbed = |shoot: &Shoot| disturbed.keys().any(|name| shoot.names.contains(name));
+            let is_disturbed = |shoot: &Shoot| disturbed.includes(&shoot.names);
             let Some(shoot) = world.library.shoot(&title).filter(is_disturbed) else { continue };
             let members = world.library.members(&shoot);
             let studio = self.at(folder);
-            let edits = adopt_split_off(&studio.recorded(|_, file| members.has(file)), &shoot);
-            apply(&mut studio.home.tree, edits);
-            studio.publish(world);
             let part = studio.recorded(|_, file| members.has(file));
             let History { studio: id, folder: path, .. } = &studio.home.history;
             let last = world.layout(&members).put_away_in(*id, path).and_then(LastPhotos::of);
-            let is_named_by_folder = is_named_by_folder(&shoot, &disturbed);
-            let mismatches = Mismatch::all(&part, &shoot.names, is_named_by_folder);
+            let is_named_by_folder = disturbed.is_named_by_folder(&shoot);
+            let mismatches = disturbed.mismatches(&shoot, &part);
             for mismatch in &mismatches {
                 let in_job = studio.recorded_below(mismatch.job());
                 let transfer = decided(mismatch.transfer(&shoot, &in_job, &Lookups(world, &studio.drive)));

@@ -8,6 +8,7 @@ use folder_simulations::history::{History, Keys};
 use folder_simulations::jobs::layout::Layout;
 use folder_simulations::jobs::regrouping::{Transfer, TransferKind};
 use folder_simulations::jobs::shoots::{Fingerprint, Holder, Lookup, Members, Shoot, ShootFile, Shoots};
+use folder_simulations::merge::Timeline;
 use folder_simulations::tree::Path;
 use safelight_core::files::split;
 use safelight_proto::id::Hash;
@@ -132,6 +133,21 @@ impl World {
             }
         }
         all
+    }
+
+    /// The timeline of a folder, through those of the lost computers that it goes on from.
+    pub fn timeline_since_first(&self, history: &History) -> Timeline {
+        let earlier = |later: &&History| {
+            self.journal.all().find(|other| later.follows.is_some_and(|(id, _)| id == other.id))
+        };
+        let chain = Vec::from_iter(std::iter::successors(Some(history), earlier));
+        let moments =
+            chain.iter().rev().flat_map(|history| self.journal.moments(history.id, u64::MAX)).enumerate();
+        Timeline::new(
+            moments.flat_map(|(step, changes)| {
+                changes.iter().map(move |(key, item)| (step, key, item.as_ref()))
+            }),
+        )
     }
 
     pub fn histories(&self) -> Vec<History> {

@@ -33,6 +33,10 @@ pub struct Job {
     pub is_put_away: bool,
     /// The working folder that has an outdated copy.
     pub mirror: Option<Folder>,
+    /// It has been to another folder since, so that copy counts as made by hand, and a fetch would only add to it.
+    has_left_mirror: bool,
+    /// That copy has it inside the job that it was split off. It stays in its folder, so that a fetch can split the copy, too.
+    is_split_off_mirror: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -78,7 +82,7 @@ impl Job {
             Folder::Pictures(at) => at == computer,
             Folder::Drive(drive) => plugged.contains(&drive),
         };
-        is_here && self.mirror != Some(Folder::Pictures(computer))
+        is_here && !self.has_left_mirror && self.mirror != Some(Folder::Pictures(computer))
     }
 
     fn at(&self, path: &str) -> String {
@@ -105,8 +109,8 @@ pub fn photo_name(content: Content) -> String {
 }
 
 pub fn script(life: Life, acts: &[Act]) -> Vec<Step> {
-    let mut script = Script::default();
-    for act in acts.iter().filter(|act| life == Life::DeskAndRoad || !matches!(act, Act::Travel)) {
+    let mut script = Script { has_two_computers: life == Life::DeskAndRoad, ..Script::default() };
+    for act in acts {
         script.act(*act);
     }
     script.plug_all();
@@ -118,8 +122,10 @@ pub fn script(life: Life, acts: &[Act]) -> Vec<Step> {
 struct Script {
     steps: Vec<Step>,
     jobs: Vec<Job>,
+    has_two_computers: bool,
     computer: usize,
     plugged: BTreeSet<usize>,
+    has_unscanned_drive: bool,
     card: Vec<CardPhoto>,
     saves: Content,
     clients: usize,
@@ -154,18 +160,32 @@ impl Script {
                 let job = self.open_at_rest(number)?;
                 let top = self.client();
                 self.rename_job(job, top);
+                // An export that changes both its path and its content between two scans is a new file.
+                self.steps.push(Step::Scan(self.jobs[job].folder));
             }
             Act::SplitOff(number) => self.split_off(number)?,
             Act::Move { job, folder, pace, renames, is_source_scanned_first } => {
+                self.folder(folder);
+                if self.has_unscanned_drive {
+                    self.rest();
+                }
                 // A job that keeps its name is recognised even if it leaves its drive before this computer has scanned that.
                 let is_hasty = !renames && pace == Pace::AtOnce && self.changed.is_empty();
-                let job = if is_hasty { self.open(job)? } else { self.open_at_rest(job)? };
-                self.move_job(job, folder, pace, renames, is_source_scanned_first)?
+                let job = if is_hasty { self.plug_for(job)? } else { self.open_at_rest(job)? };
+                let is_unseen = self.has_unscanned_drive;
+                self.move_job(job, folder, pace, renames, is_source_scanned_first)?;
+                // Until the other computer sees the drive, it goes by its own record of the job there.
+                if is_unseen {
+                    self.act(Act::Travel);
+                    self.plug_all();
+                }
             }
             Act::PutAway(number) => {
-                let job = self.open_at_rest(number)?;
+                let job = self.open_at_rest(number).filter(|job| !self.jobs[*job].is_split_off_mirror)?;
                 let Job { folder, top, is_put_away, .. } = &mut self.jobs[job];
                 *is_put_away = true;
+                // She has formatted its card long before.
+                self.card.clear();
                 self.steps.extend([
                     Step::Remove(*folder, top.clone()),
                     Step::Scan(*folder),
@@ -173,6 +193,7 @@ impl Script {
                 ]);
             }
             Act::Fetch(number) => self.fetch(number)?,
+            Act::Travel if !self.has_two_computers => {}
             Act::Travel => {
                 self.unplug_all();
                 self.computer = 1 - self.computer;
@@ -211,6 +232,7 @@ impl Script {
             self.steps.push(Step::Rest(self.jobs.clone()));
         }
         self.changed.clear();
+        self.has_unscanned_drive = false;
     }
 
     fn plug(&mut self, folder: Folder) {
@@ -218,6 +240,7 @@ impl Script {
             && self.plugged.insert(drive)
         {
             self.steps.push(Step::Plug(drive));
+            self.has_unscanned_drive = true;
         }
     }
 
@@ -238,10 +261,19 @@ impl Script {
     }
 
     /// Picks a job that she can work on at this computer, and plugs its drive in.
-    fn open(&mut self, number: usize) -> Option<usize> {
+    fn plug_for(&mut self, number: usize) -> Option<usize> {
         let other = Folder::Pictures(1 - self.computer);
         let job = self.pick(number, |job| job.folder != other)?;
         self.plug(self.jobs[job].folder);
+        Some(job)
+    }
+
+    /// The same once the drive is scanned.
+    fn open(&mut self, number: usize) -> Option<usize> {
+        let job = self.plug_for(number)?;
+        if self.has_unscanned_drive {
+            self.rest();
+        }
         self.changed.insert(job);
         Some(job)
     }
@@ -249,9 +281,8 @@ impl Script {
     /// The same once this computer has recorded it. Files that are removed before any scan has seen them are in no backup.
     fn open_at_rest(&mut self, number: usize) -> Option<usize> {
         let changed = self.changed.clone();
-        let plugged = self.plugged.len();
         let job = self.open(number)?;
-        if changed.contains(&job) || self.plugged.len() > plugged {
+        if changed.contains(&job) {
             self.rest();
             self.changed.insert(job);
         }
@@ -278,7 +309,17 @@ impl Script {
         let photos = [(); PHOTOS].map(|()| self.content());
         self.card.extend((hour..).zip(photos).map(|(hour, content)| CardPhoto { hour, content }));
         let files = photos.iter().map(|content| (photo_name(*content), *content)).collect();
-        Job { folder, top, files, key: photos[0], typed_name: None, is_put_away: false, mirror: None }
+        Job {
+            folder,
+            top,
+            files,
+            key: photos[0],
+            typed_name: None,
+            is_put_away: false,
+            mirror: None,
+            has_left_mirror: false,
+            is_split_off_mirror: false,
+        }
     }
 
     fn ingest(&mut self, clients: usize, formats_card: bool) {
@@ -353,10 +394,18 @@ impl Script {
         let mut old = self.jobs[job].clone();
         let mut files = BTreeMap::new();
         for _ in 0..2 {
-            files.extend(old.take(&old.stem(number)?));
+            // A subfolder that is dragged as a whole counts as renamed.
+            files.extend(old.take(&old.stem(number).filter(|stem| !stem.contains('/'))?));
         }
         let key = files.iter().find(|(path, content)| **path == photo_name(**content))?.1;
-        let new = Job { top, key: *key, files: files.clone(), typed_name: None, ..old.clone() };
+        let new = Job {
+            top,
+            key: *key,
+            files: files.clone(),
+            typed_name: None,
+            is_split_off_mirror: old.mirror.is_some(),
+            ..old.clone()
+        };
         self.steps.extend(files.keys().map(|path| Step::Rename(old.folder, old.at(path), new.at(path))));
         self.jobs[job] = old;
         self.jobs.push(new);
@@ -372,7 +421,8 @@ impl Script {
         renames: bool,
         is_source_first: bool,
     ) -> Option<()> {
-        let old = self.jobs[at].clone();
+        let mut old = Some(self.jobs[at].clone()).filter(|job| !job.is_split_off_mirror)?;
+        old.has_left_mirror |= old.mirror.is_some();
         let folder = Some(self.folder(folder))
             .filter(|folder| old.folder != *folder && old.mirror != Some(*folder))?;
         let new = Job { folder, top: if renames { self.client() } else { old.top.clone() }, ..old.clone() };
@@ -399,7 +449,7 @@ impl Script {
 
     fn fetch(&mut self, number: usize) -> Option<()> {
         let other = Folder::Pictures(1 - self.computer);
-        let job = self.pick(number, |job| job.folder == other)?;
+        let job = self.pick(number, |job| job.folder == other && !job.has_left_mirror)?;
         self.rest();
         self.jobs[job].folder = self.pictures();
         self.jobs[job].mirror = Some(other);
