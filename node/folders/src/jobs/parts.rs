@@ -22,9 +22,9 @@ pub struct Part {
     /// If the whole job has left, the files of the last removal, at their paths.
     pub put_away: Option<Tree>,
     /// For each content that the folder has ever had, the time at which it was last recorded as there and at home.
-    seen_ms: BTreeMap<Hash, u64>,
-    /// The names in the shoot that it has ever had.
-    seen_names: BTreeSet<Path>,
+    at_home_ms: BTreeMap<Hash, u64>,
+    /// The contents that it has ever had, guests included.
+    seen: BTreeSet<Hash>,
     last_changed_ms: u64,
 }
 
@@ -32,8 +32,8 @@ impl Part {
     /// The part at the moment `mark`, from the `keys` that have had a content of the shoot.
     pub fn new(history: &History, mark: Mark, keys: BTreeMap<Path, Past>, members: &Members) -> Self {
         let times = BTreeMap::from_iter(history.moments.iter().map(|mark| (mark.id, mark.time_ms)));
-        let mut seen_ms = BTreeMap::new();
-        let mut seen_names = BTreeSet::new();
+        let mut at_home_ms = BTreeMap::new();
+        let mut seen = BTreeSet::new();
         let mut last_changed_ms = 0;
         for past in keys.values() {
             let own =
@@ -46,9 +46,9 @@ impl Part {
                 else {
                     continue;
                 };
-                seen_names.insert(file.name.clone());
+                seen.insert(file.hash);
                 if !file.is_guest {
-                    let last = seen_ms.entry(file.hash).or_default();
+                    let last = at_home_ms.entry(file.hash).or_default();
                     *last = time_ms.max(*last);
                 }
             }
@@ -66,38 +66,35 @@ impl Part {
         });
         let tree = confined(own.collect());
         let put_away = (!Source::of(tree.clone()).has_the_job()).then_some(last_removed);
-        Self { history: history.clone(), tree, put_away, seen_ms, seen_names, last_changed_ms }
+        Self { history: history.clone(), tree, put_away, at_home_ms, seen, last_changed_ms }
     }
 
     /// Adds the past of the `lost` folder that this one has inherited. That brought all tombstones at once, so only the lost folder's
     /// history tells which files left last.
     pub fn continue_from(&mut self, mut lost: Self) {
         let is_inherited =
-            |(_, file): (_, &FileItem)| !file.is_guest && !self.seen_ms.contains_key(&file.hash);
+            |(_, file): (_, &FileItem)| !file.is_guest && !self.at_home_ms.contains_key(&file.hash);
         if lost.put_away.is_some() && self.put_away.iter().flat_map(files).any(is_inherited) {
             self.put_away = lost.put_away;
             self.last_changed_ms = lost.last_changed_ms;
         }
-        lost.seen_ms.append(&mut self.seen_ms);
-        self.seen_ms = lost.seen_ms;
-        self.seen_names.append(&mut lost.seen_names);
+        lost.at_home_ms.append(&mut self.at_home_ms);
+        self.at_home_ms = lost.at_home_ms;
+        self.seen.append(&mut lost.seen);
     }
 
     fn live(&self) -> impl Iterator<Item = (&Path, &FileItem)> {
         files(&self.tree).filter(|(_, file)| file.presence != Presence::Removed)
     }
 
-    /// Whether `later` has seen all files of this part or edits of them, and has gone on from there. That is the case after a drive
+    /// Whether `later` has seen all files of this part, and has gone on from there. That is the case after a drive
     /// has gone to another computer.
     fn is_superseded_by(&self, later: &Self) -> bool {
-        let is_seen = |(_, file): (_, &FileItem)| {
-            later.seen_ms.contains_key(&file.hash) || later.seen_names.contains(&file.name)
-        };
         [self, later].iter().all(|part| part.history.subject == Subject::Watched)
             && self.history.studio != later.history.studio
             && self.last_changed_ms < later.last_changed_ms
             && self.put_away.is_none()
-            && self.live().all(is_seen)
+            && self.live().all(|(_, file)| later.seen.contains(&file.hash))
     }
 
     /// The photos that were removed while the job stayed here. One that came to another folder of this studio later was moved.
@@ -106,8 +103,9 @@ impl Part {
         let kept = BTreeSet::from_iter(kept.map(|(_, file)| file.hash));
         let neighbours =
             Vec::from_iter(all.iter().filter(|other| other.history.studio == self.history.studio));
-        let has_moved =
-            |content| neighbours.iter().any(|other| other.seen_ms.get(content) > self.seen_ms.get(content));
+        let has_moved = |content| {
+            neighbours.iter().any(|other| other.at_home_ms.get(content) > self.at_home_ms.get(content))
+        };
         let removed = files(&self.tree)
             .filter(|(key, file)| file.presence == Presence::Removed && is_frame(path_of(key)));
         let removed = removed.map(|(_, file)| file).filter(|file| !file.is_guest);
