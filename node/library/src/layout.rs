@@ -90,11 +90,17 @@ pub struct Today {
 impl Today {
     pub async fn of(engine: &Arc<Engine>, shoot: &ShootView, listing: &Listing) -> Result<Self, Failure> {
         let members = members_of(engine, shoot, listing).await?;
+        let latest = listing.files(shown(shoot)).filter(|file| !file.is_earlier);
+        let listed = latest.map(|file| (file.entry().hash, file.latest_path())).collect();
+        let moved =
+            members.contents.iter().filter(|(_, was_moved)| **was_moved).map(|(hash, _)| *hash).collect();
         let reader = Arc::clone(engine);
         let shoot = shoot.clone();
         with_store(engine, move |store| {
             let revision = Revisions::read(store)?.of(&reader, &shoot);
-            Ok(Self { revision, files: CurrentFiles::new(read_layout(store, &members)?, reader.me) })
+            let mut files = CurrentFiles::new(read_layout(store, &members)?, reader.me);
+            files.leave_out_doubles(&listed, &moved);
+            Ok(Self { revision, files })
         })
         .await
     }

@@ -18,6 +18,7 @@ mod shared_drives;
 #[cfg(target_os = "linux")]
 mod shared_folders;
 mod shared_takeover;
+mod stored_again;
 
 use std::path::Path;
 

@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::laptop;
 use crate::support::folders::{until_files, until_recorded};
+use crate::support::moments::{state, until_moment};
 use crate::support::photos::{one, write};
 use crate::support::{Cluster, column, fs, tree, warns};
 use crate::words;
@@ -104,6 +105,37 @@ fn a_job_that_arrives_under_another_name_stays_one_shoot() {
     until_recorded(&desk.cluster, "studio", &desk.drive, "Miller wedding/Final/print.jpg");
     assert_eq!(column(&desk.cluster.status("studio")["shoots"], "name"), ["Smith"]);
     assert_eq!(desk.cluster.ask("studio", &words!["send", "Smith"]).done()["files"], 2 * PHOTOS + 1);
+}
+
+#[test]
+fn a_job_that_was_edited_and_arrives_under_another_name_has_no_conflict() {
+    let desk = Desk::new();
+    let job = desk.work.join("Jones");
+    (1..=PHOTOS).for_each(|at| drop(one(&job, &format!("{at}.CR3"), 100 + at, 2_000)));
+    for rating in ["one star", "five stars"] {
+        write(&job, "1.xmp", rating.as_bytes());
+        until_moment(&desk.cluster, "studio", &desk.work, &state(&desk.work));
+    }
+    fs::rename(&job, desk.drive.join("Final")).expect("moved");
+    let status = desk.cluster.until("studio", "the shoot has followed", |status| {
+        let names = column(&status["shoots"], "name");
+        names.len() == 2 && names.contains(&"Final".to_owned()) && !names.contains(&"Jones".to_owned())
+    });
+    assert!(!warns(&status, "two edits"), "{status:#}");
+    assert_eq!(desk.cluster.ask("studio", &words!["send", "Final"]).done()["files"], PHOTOS + 1);
+}
+
+#[test]
+fn a_new_client_in_the_folder_of_a_job_that_has_just_moved_gets_a_new_shoot() {
+    let desk = Desk::new();
+    fs::rename(&desk.smith, desk.drive.join("Smith")).expect("moved");
+    (1..=3).for_each(|at| drop(one(&desk.smith, &format!("next {at}.CR3"), 100 + at, 2_000)));
+    until_recorded(&desk.cluster, "studio", &desk.work, "2026-06-13 Smith/next 3.CR3");
+    until_recorded(&desk.cluster, "studio", &desk.drive, &format!("Smith/{PHOTOS}.xmp"));
+    desk.cluster.until("studio", "there are two shoots, and no question", |status| {
+        column(&status["shoots"], "name").len() == 2 && !warns(status, "missing")
+    });
+    assert_eq!(desk.cluster.ask("studio", &words!["send", "Smith"]).done()["files"], 2 * PHOTOS);
 }
 
 #[test]

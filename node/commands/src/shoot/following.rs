@@ -7,10 +7,11 @@ use std::time::Duration;
 use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, Signal, timing};
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_folders::jobs::regrouping::{Disturbed, Transfer, TransferKind, relabel};
-use safelight_folders::jobs::reunion::LastPhotos;
+use safelight_folders::jobs::reunion::{LastPhotos, Reunion};
 use safelight_folders::jobs::shoots::Shoot;
 use safelight_folders::tree::{Path, Tree};
 use safelight_library::checkout::folder::Folder;
+use safelight_library::deletions::pending::MoveError;
 use safelight_library::folders::stored_shoots::{StoredShoots, shoot_of};
 use safelight_library::ingest::shoot_name;
 use safelight_library::layout::{members_of, names};
@@ -60,7 +61,7 @@ impl Worker for ShootsFollowFolders {
     }
 }
 
-/// Returns false if a job that has left may still be arriving in another folder.
+/// Returns false if it has to be called again.
 async fn follow(app: &Arc<App>, folder: &Folder, disturbed: &Disturbed) -> Result<bool, Failure> {
     let engine = &app.engine;
     let library = StoredShoots { engine, drive: None };
@@ -92,7 +93,7 @@ async fn follow(app: &Arc<App>, folder: &Folder, disturbed: &Disturbed) -> Resul
     Ok(is_done)
 }
 
-/// Looks for the job of `shoot` in this computer's folders. Returns false if it may still be arriving in one.
+/// Looks for the job of `shoot` in this computer's folders. Returns false if it may still be arriving in one, or needs another step.
 async fn reunite(
     app: &Arc<App>,
     shoot: &Shoot,
@@ -110,12 +111,21 @@ async fn reunite(
         let records = folder.with(move |folder| folder.recorded_with(&contents)).await?;
         let Some(job) = last.job_with_all(&records) else { continue };
         let in_job = records_in(&folder, &job).await?;
-        if let Some(reunion) = last.reunion(shoot, is_named_by_folder, &job, &in_job, &library).await? {
-            let into = match reunion.transfer {
-                Some(transfer) => carry_out(app, transfer).await?,
-                None => shoot.title.clone(),
-            };
-            return note_shoot(&folder, job, reunion.former, into).await.map(|()| true);
+        match last.reunion(shoot, is_named_by_folder, &job, &in_job, &library).await? {
+            Some(Reunion::Merge(merge)) => {
+                let merged = merge.from.clone();
+                carry_out(app, merge).await?;
+                let is_pending = shoot_called(&app.engine, &merged).await?.is_some();
+                return if is_pending { Err(MoveError::StillMoving.into()) } else { Ok(false) };
+            }
+            Some(Reunion::Relabel { rename, former }) => {
+                let into = match rename {
+                    Some(rename) => carry_out(app, rename).await?,
+                    None => shoot.title.clone(),
+                };
+                return note_shoot(&folder, job, former, into).await.map(|()| true);
+            }
+            None => {}
         }
     }
     Ok(true)

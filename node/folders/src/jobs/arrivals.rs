@@ -14,7 +14,7 @@ use super::shoots::Shoots;
 use crate::scan::Scan;
 use crate::settling::{Reading, Settling};
 use crate::snapshot::Snapshot;
-use crate::tree::{Path, Tree, apply, files, is_frame, on_disk, package, parent, path_of};
+use crate::tree::{Path, Tree, apply, files, has_vanished_here, is_frame, on_disk, package, parent, path_of};
 
 /// One round in a folder of jobs.
 pub struct Arrivals<'a> {
@@ -77,7 +77,12 @@ impl Arrivals<'_> {
 
         // Once a whole job has left, new photos at its path may be another client's. Accepting damage removes a job's records, too,
         // but then the photos are its own.
-        let live = files(&tree).filter(|(_, file)| file.presence != Presence::Removed);
+        // Files that have vanished may have been moved, and count only if a new photo replaces one, as a DNG does its RAW.
+        let new_stems = BTreeSet::from_iter(self.added().map(|path| split(path).0));
+        let live = tree.iter().filter(|(path, item)| {
+            item.file().is_some_and(|file| file.presence != Presence::Removed)
+                && (!has_vanished_here(item) || new_stems.contains(split(path).0))
+        });
         let live_jobs = BTreeSet::from_iter(live.map(|(path, _)| job_of(path)));
         let mut ended_jobs =
             BTreeSet::from_iter(self.added().filter(|path| is_frame(path)).map(|path| job_of(path)));

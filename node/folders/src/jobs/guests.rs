@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use safelight_core::files::Rank;
 use safelight_proto::journal::{FileItem, Item, Presence};
 
 use super::names::{is_default_name, is_named_after, is_year_or_month};
@@ -21,24 +22,43 @@ pub struct Guest {
 /// The readings of the moved files that another folder has under the same path, with their labels there. A computer that
 /// finds a drive sorted cannot tell the single steps any longer, but the one that saw them has recorded the result.
 pub async fn labelled_elsewhere<E>(
+    scan: &Scan,
     settling: &Settling,
     next: &Snapshot,
     library: &dyn Shoots<E>,
 ) -> Result<Vec<(Path, Reading)>, E> {
-    let moved = Vec::from_iter(next.moved.iter().filter_map(|(_, to)| Some((to, settling.reading(to)?))));
+    let mut moved = Vec::new();
+    for (from, to) in &next.moved {
+        let read = settling.reading(to).filter(|read| read.is_known && !read.is_stored);
+        moved.extend(scan.record(from).zip(read).map(|(before, read)| (to, before, read)));
+    }
+    // Photos come first and decide for their sidecars, many of which are equal.
+    moved.sort_by_key(|(path, ..)| Rank::of(path));
     if moved.is_empty() {
         return Ok(Vec::new());
     }
-    let contents = BTreeSet::from_iter(moved.iter().map(|(_, read)| read.file.hash));
+    let contents = BTreeSet::from_iter(moved.iter().map(|(.., read)| read.file.hash));
     let histories = library.keys_with(contents).await?;
-    let labelled = |(path, read): (&Path, &Reading)| {
+    let mut may_adopt = BTreeMap::new();
+    let mut labelled = Vec::new();
+    for (path, before, read) in moved {
         let mut latest = histories.values().filter_map(|keys| keys.get(path)?.last()?.1.as_ref()?.file());
-        let theirs = latest.find(|file| file.hash == read.file.hash && file.presence == Presence::There)?;
-        let FileItem { shoot, name, is_guest, .. } = theirs.clone();
-        let file = FileItem { shoot, name, is_guest, ..read.file.clone() };
-        (read.is_known && !read.is_stored).then(|| (path.clone(), Reading { file, is_stored: true, ..*read }))
-    };
-    Ok(moved.into_iter().filter_map(labelled).collect())
+        let theirs = latest.find(|file| file.hash == read.file.hash && file.presence == Presence::There);
+        let Some(FileItem { shoot, name, is_guest, .. }) = theirs.cloned() else { continue };
+        let shoots = (before.shoot.clone(), shoot.clone());
+        if !may_adopt.contains_key(&shoots) {
+            // If the old shoot still has the photo, the other studio took the job for a new one. The move has to be judged here.
+            let holders = library.holding(&read.file).await?;
+            let is_doubled =
+                shoot != before.shoot && holders.iter().any(|holder| holder.shoot == before.shoot);
+            may_adopt.insert(shoots.clone(), !is_doubled);
+        }
+        if may_adopt[&shoots] {
+            let file = FileItem { shoot, name, is_guest, ..read.file.clone() };
+            labelled.push((path.clone(), Reading { file, is_stored: true, ..*read }));
+        }
+    }
+    Ok(labelled)
 }
 
 /// Marks the files that were carried to the folder of another job, unless they have their labels already.

@@ -120,6 +120,8 @@ pub struct CurrentFiles {
     ever: BTreeSet<Key>,
     /// The name in the shoot, and the path in the job's folder.
     paths: BTreeMap<Key, Vec<(Vec<u8>, String)>>,
+    /// See [`Self::leave_out_doubles`].
+    doubles: BTreeSet<(Hash, Vec<u8>)>,
 }
 
 impl CurrentFiles {
@@ -151,12 +153,28 @@ impl CurrentFiles {
                 .or_default()
                 .push((file.name.clone(), below.into_owned()));
         }
-        Self { ever: layout.ever, paths }
+        Self { ever: layout.ever, paths, doubles: BTreeSet::new() }
+    }
+
+    /// After two shoots of one job were merged, the shoot lists its files under two names. This keeps the names that the folders
+    /// have recorded. `listed` are the contents and names of the shoot's latest versions, and `moved` those that a merge has brought.
+    pub fn leave_out_doubles(&mut self, listed: &BTreeSet<(Hash, Vec<u8>)>, moved: &BTreeSet<Hash>) {
+        for (content, name) in listed.iter().filter(|(content, _)| moved.contains(content)) {
+            let copies = || self.paths.get(&key(*content, name)).into_iter().flatten().map(|(own, _)| own);
+            let is_double = copies().all(|own| own != name)
+                && copies().any(|own| listed.contains(&(*content, own.clone())));
+            if is_double {
+                self.doubles.insert((*content, name.clone()));
+            }
+        }
     }
 
     /// The path in the job's folder of the shoot's file with this content and name.
     pub fn path(&self, content: Hash, name: &[u8]) -> Option<&str> {
-        let copies = self.paths.get(&key(content, name))?;
+        let copies = self
+            .paths
+            .get(&key(content, name))
+            .filter(|_| !self.doubles.contains(&(content, name.to_vec())))?;
         copies.iter().find(|(own, _)| own == name).or(copies.first()).map(|(_, path)| path.as_str())
     }
 

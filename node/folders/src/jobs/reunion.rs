@@ -16,11 +16,12 @@ use crate::tree::{Path, Tree, files, is_frame, path_of};
 /// The photos that left a folder last, when their whole job had left it.
 pub struct LastPhotos(pub BTreeSet<Hash>);
 
-pub struct Reunion {
-    /// `None` if the shoot has all the job's files, and keeps its name.
-    pub transfer: Option<Transfer>,
-    /// The shoots that the job's records name until then.
-    pub former: BTreeSet<String>,
+/// The next step that makes the job and its shoot one.
+pub enum Reunion {
+    /// The job has become a new shoot, which joins the old one. In this direction its versions come after the old one's.
+    Merge(Transfer),
+    /// The shoot has all files of the job. Records that name the `former` shoots get its name, after a `rename` if there is one.
+    Relabel { rename: Option<Transfer>, former: BTreeSet<String> },
 }
 
 impl LastPhotos {
@@ -60,27 +61,18 @@ impl LastPhotos {
         if is_recognised || theirs.len() < 2 || !theirs.is_subset(&own) {
             return Ok(None);
         }
-        let mut former = shoot.names.clone();
-        let transfer = match resident(in_job, shoot, library).await? {
-            Some(other) if other.photos().any(|photo| photo.is_from_card || !own.contains(&photo.hash)) => {
-                return Ok(None);
-            }
-            Some(other) if is_named_by_folder => Some(merge(shoot, &other)),
-            Some(other) => {
-                former.extend(other.names.clone());
-                Some(merge(&other, shoot))
-            }
-            None if is_named_by_folder && !is_named_like(job, &shoot.title) => {
-                Some(rename_after(job, shoot, library).await?)
-            }
-            None => None,
-        };
-        Ok(Some(Reunion { transfer, former }))
+        if let Some(other) = resident(in_job, shoot, library).await? {
+            let has_its_own = other.photos().any(|photo| photo.is_from_card || !own.contains(&photo.hash));
+            let merge = Transfer { from: other.title, into: shoot.title.clone(), kind: TransferKind::Merge };
+            return Ok((!has_its_own).then_some(Reunion::Merge(merge)));
+        }
+        let mut rename = None;
+        if is_named_by_folder && !is_named_like(job, &shoot.title) {
+            rename = Some(rename_after(job, shoot, library).await?);
+        }
+        let labels = files(in_job).filter(|(_, file)| !file.is_guest).map(|(_, file)| file.shoot.clone());
+        Ok(Some(Reunion::Relabel { rename, former: labels.chain(shoot.names.clone()).collect() }))
     }
-}
-
-fn merge(from: &Shoot, into: &Shoot) -> Transfer {
-    Transfer { from: from.title.clone(), into: into.title.clone(), kind: TransferKind::Merge }
 }
 
 fn photos(tree: &Tree) -> impl Iterator<Item = (&Path, &FileItem)> {

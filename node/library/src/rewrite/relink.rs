@@ -13,7 +13,7 @@ use safelight_engine::Engine;
 use safelight_proto::catalog::{Catalog, Entry};
 use safelight_proto::id::{Hash, RollId};
 use safelight_proto::limit::PACKED_FILES;
-use safelight_proto::record::{Body, Replaced, Roll};
+use safelight_proto::record::{Body, Replaced, Roll, Trash};
 
 use super::{shoot_for_replacement, store_list};
 use crate::catalogs::local_catalogs_by_id;
@@ -90,17 +90,30 @@ async fn drop_taken_in_again(
     });
     let hidden: BTreeMap<RollId, BTreeSet<u32>> = asked.await?;
     let lists = local_catalogs_by_id(engine, hidden.keys().copied().collect()).await?;
-    let mut shown = BTreeSet::new();
+    let mut shown = BTreeMap::<_, Vec<RollId>>::new();
     for (roll, list) in lists.iter().filter(|(_, list)| list.ingested_ms > ingested_ms) {
-        let entries = (0..).zip(&list.entries).filter(|(place, _)| !hidden[roll].contains(place));
-        shown.extend(entries.map(|(_, entry)| (&entry.path, entry.hash)));
+        for (_, entry) in (0..).zip(&list.entries).filter(|(place, _)| !hidden[roll].contains(place)) {
+            let doubles = shown.entry((&entry.path, entry.hash)).or_default();
+            doubles.extend((entry.details.is_double && hidden[roll].is_empty()).then_some(*roll));
+        }
     }
-    let repeated = broken.iter().filter(|(_, entry)| shown.contains(&(&entry.path, entry.hash)));
-    let places: BTreeSet<u32> = repeated.map(|(place, _)| *place).collect();
+    let mut places = BTreeSet::new();
+    let mut successors = BTreeSet::new();
+    for (place, entry) in broken {
+        if let Some(rolls) = shown.get(&(&entry.path, entry.hash)) {
+            places.insert(*place);
+            successors.extend(rolls.iter().copied());
+        }
+    }
     let old = old.clone();
     let asked = engine.core.ask(move |node| {
-        let places = &places - &node.manifest().hidden(&old);
-        (!places.is_empty()).then(|| node.manifest().deleting(&[(id, places)].into()))
+        let manifest = node.manifest();
+        let places = &places - &manifest.hidden(&old);
+        // The deletion of a file also deletes its doubles, except in rolls that have a deletion record of their own. So the rolls
+        // that now have the only copies first get one that deletes nothing.
+        let untouched = successors.into_iter().filter(|roll| manifest.deletion(roll).is_none());
+        let kept = untouched.map(|roll| Trash::new(roll, false, BTreeSet::new()));
+        (!places.is_empty()).then(|| Vec::from_iter(kept.chain(manifest.deleting(&[(id, places)].into()))))
     });
     let Some(records) = asked.await? else { return Ok(false) };
     engine.core.settle(Event::Say(records.into_iter().map(Body::Trash).collect())).await?;

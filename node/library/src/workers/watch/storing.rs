@@ -90,7 +90,7 @@ impl<'a> Round<'a> {
             return Ok(false);
         }
         let library = StoredShoots { engine: &self.folder.library.engine, drive: None };
-        let labelled = labelled_elsewhere(&self.settling, next, &library).await?;
+        let labelled = labelled_elsewhere(&self.scan, &self.settling, next, &library).await?;
         let has_any = !labelled.is_empty();
         for (path, reading) in labelled {
             self.settling.note(&path, Some(reading));

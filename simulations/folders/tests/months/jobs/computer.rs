@@ -9,7 +9,7 @@ use folder_simulations::jobs::departures::{Departures, absent_near, seen_leaving
 use folder_simulations::jobs::guests::{labelled_elsewhere, mark_guests};
 use folder_simulations::jobs::records::{ReadFolder, in_jobs};
 use folder_simulations::jobs::regrouping::{Disturbed, relabel};
-use folder_simulations::jobs::reunion::LastPhotos;
+use folder_simulations::jobs::reunion::{LastPhotos, Reunion};
 use folder_simulations::jobs::shoots::Shoot;
 use folder_simulations::merge::{Side, sort_like};
 use folder_simulations::scan::Scan;
@@ -50,7 +50,7 @@ impl Studio {
     pub fn store_by_job(&mut self, scan: &Scan, cx: &Context<'_>, world: &mut World) {
         let first = snapshot(scan, &self.settling, cx);
         for (path, reading) in
-            decided(labelled_elsewhere(&self.settling, &first, &Lookups(world, &self.drive)))
+            decided(labelled_elsewhere(scan, &self.settling, &first, &Lookups(world, &self.drive)))
         {
             self.settling.note(&path, Some(reading));
         }
@@ -234,11 +234,22 @@ impl Computer {
         for studio in self.present.values_mut() {
             let Some(job) = last.job_with_all(&studio.home.tree) else { continue };
             let in_job = studio.recorded_below(&job);
-            let lookups = Lookups(world, &studio.drive);
-            if let Some(reunion) = decided(last.reunion(shoot, is_named_by_folder, &job, &in_job, &lookups)) {
-                reunion.transfer.iter().for_each(|transfer| world.library.transfer(transfer));
-                let into = reunion.transfer.map_or(shoot.title.clone(), |transfer| transfer.into);
-                return studio.note_shoot(&job, &reunion.former, &into, world);
+            let next_step = |world: &World| {
+                decided(last.reunion(
+                    shoot,
+                    is_named_by_folder,
+                    &job,
+                    &in_job,
+                    &Lookups(world, &studio.drive),
+                ))
+            };
+            if let Some(Reunion::Merge(merge)) = next_step(world) {
+                world.library.transfer(&merge);
+            }
+            if let Some(Reunion::Relabel { rename, former }) = next_step(world) {
+                rename.iter().for_each(|rename| world.library.transfer(rename));
+                let into = rename.map_or(shoot.title.clone(), |rename| rename.into);
+                return studio.note_shoot(&job, &former, &into, world);
             }
         }
     }
