@@ -69,7 +69,7 @@ pub async fn members_of(
             also_in.entry(content).or_default().extend(names.iter().cloned());
         }
     }
-    Ok(Members { names: names(engine, shoot), contents, also_in })
+    Ok(Members { names: names(engine, shoot), contents, also_in, ids: BTreeSet::new() })
 }
 
 /// Blocks.

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 
 use super::laptop;
+use crate::support::camera::jpeg;
 use crate::support::folders::{until_files, until_recorded};
 use crate::support::moments::{state, until_moment};
 use crate::support::photos::{one, write};
@@ -129,8 +130,10 @@ fn a_job_that_was_edited_and_arrives_under_another_name_has_no_conflict() {
 fn a_new_client_in_the_folder_of_a_job_that_has_just_moved_gets_a_new_shoot() {
     let desk = Desk::new();
     fs::rename(&desk.smith, desk.drive.join("Smith")).expect("moved");
-    (1..=3).for_each(|at| drop(one(&desk.smith, &format!("next {at}.CR3"), 100 + at, 2_000)));
-    until_recorded(&desk.cluster, "studio", &desk.work, "2026-06-13 Smith/next 3.CR3");
+    for at in 1..=3 {
+        write(&desk.smith, &format!("next {at}.jpg"), &jpeg("Z8", &format!("2026:06:20 10:0{at}:00")));
+    }
+    until_recorded(&desk.cluster, "studio", &desk.work, "2026-06-13 Smith/next 3.jpg");
     until_recorded(&desk.cluster, "studio", &desk.drive, &format!("Smith/{PHOTOS}.xmp"));
     desk.cluster.until("studio", "there are two shoots, and no question", |status| {
         column(&status["shoots"], "name").len() == 2 && !warns(status, "missing")

@@ -19,7 +19,9 @@ fn a_file_that_is_stored_again_is_not_deleted_along_with_its_lost_copy() {
     // With one photo back, the shoot's list is written to the new drive, and still points to the other's lost pieces.
     one(&card, "1.CR3", 1, 50_000);
     cluster.ingest("studio", &card, "Portfolio");
-    eventually(|| if cluster.said("studio").contains("written anew") { Ok(()) } else { Err("not mended".into()) });
+    eventually(|| {
+        if cluster.said("studio").contains("written anew") { Ok(()) } else { Err("not mended".into()) }
+    });
 
     fs::rename(&away, &jobs).expect("plugged in");
     cluster.until("studio", "the lost copy is dropped", |status| {

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, Signal, timing};
 use safelight_engine::tasks::{Job, Next, Worker};
+use safelight_folders::jobs::names::is_named_like;
 use safelight_folders::jobs::regrouping::{Disturbed, Transfer, TransferKind, relabel};
 use safelight_folders::jobs::reunion::{LastPhotos, Reunion};
 use safelight_folders::jobs::shoots::Shoot;
@@ -112,7 +113,14 @@ async fn reunite(
         let Some(job) = last.job_with_all(&records) else { continue };
         let in_job = records_in(&folder, &job).await?;
         match last.reunion(shoot, is_named_by_folder, &job, &in_job, &library).await? {
-            Some(Reunion::Merge(merge)) => {
+            Some(Reunion::Merge(mut merge)) => {
+                // The shoot is about to take that name, and must not meet the deleted files that the merge leaves under it.
+                if is_named_by_folder && is_named_like(&job, &merge.from) {
+                    let into = format!("{} (copy)", merge.from);
+                    merge.from =
+                        carry_out(app, Transfer { from: merge.from, into, kind: TransferKind::Rename })
+                            .await?;
+                }
                 let merged = merge.from.clone();
                 carry_out(app, merge).await?;
                 let is_pending = shoot_called(&app.engine, &merged).await?.is_some();

@@ -48,9 +48,12 @@ pub async fn labelled_elsewhere<E>(
         let shoots = (before.shoot.clone(), shoot.clone());
         if !may_adopt.contains_key(&shoots) {
             // If the old shoot still has the photo, the other studio took the job for a new one. The move has to be judged here.
-            let holders = library.holding(&read.file).await?;
-            let is_doubled =
-                shoot != before.shoot && holders.iter().any(|holder| holder.shoot == before.shoot);
+            let mut is_doubled = false;
+            for holder in library.holding(&read.file).await? {
+                let names =
+                    library.named(&holder.shoot).await?.map(|holder| holder.names).unwrap_or_default();
+                is_doubled |= names.contains(&before.shoot) && !names.contains(&shoot);
+            }
             may_adopt.insert(shoots.clone(), !is_doubled);
         }
         if may_adopt[&shoots] {

@@ -81,19 +81,25 @@ pub struct Members {
     pub contents: BTreeMap<Hash, bool>,
     /// For the contents that came from another shoot, the names of the other shoots that have them, too.
     pub also_in: BTreeMap<Hash, BTreeSet<String>>,
+    /// The ids of files that another folder has recorded under this shoot. See [`Self::add_split_off`].
+    pub ids: BTreeSet<u64>,
 }
 
 impl Members {
-    /// Adds the files of `own` that another folder has since split off, so that a fetch moves them out of the job here, too. `keys`
-    /// are those of their contents.
+    /// Adds the files of `own` that another folder has since split off from this shoot or into it, so that a fetch moves them here,
+    /// too. `keys` are those of their contents.
     pub fn add_split_off(&mut self, own: &Tree, keys: &Keys) {
-        let named = files(own).map(|(_, file)| file).filter(|file| self.is_named_by(file) && !self.has(file));
-        let ids = BTreeSet::from_iter(named.map(id));
-        let latest =
-            keys.values().flat_map(BTreeMap::values).filter_map(|past| past.last()?.1.as_ref()?.file());
-        let split_off =
-            Vec::from_iter(latest.filter(|file| ids.contains(&id(file)) && !self.is_named_by(file)));
-        self.contents.extend(split_off.into_iter().map(|file| (file.hash, true)));
+        let unsure = files(own).map(|(_, file)| file).filter(|file| !self.has(file));
+        let was_ours = BTreeMap::from_iter(unsure.map(|file| (id(file), self.is_named_by(file))));
+        for file in
+            keys.values().flat_map(BTreeMap::values).filter_map(|past| past.last()?.1.as_ref()?.file())
+        {
+            match (was_ours.get(&id(file)), self.is_named_by(file)) {
+                (Some(true), false) => _ = self.contents.insert(file.hash, true),
+                (Some(false), true) => _ = self.ids.insert(id(file)),
+                _ => {}
+            }
+        }
     }
 
     /// Whether a record names the shoot, even if that does not have its content.
@@ -102,11 +108,12 @@ impl Members {
     }
 
     pub fn has(&self, file: &FileItem) -> bool {
-        let is_of_another =
-            || self.also_in.get(&file.hash).is_some_and(|names| names.contains(&normal_name(&file.shoot)));
-        self.contents
-            .get(&file.hash)
-            .is_some_and(|was_moved| self.is_named_by(file) || (*was_moved && !is_of_another()))
+        let is_of_another = || {
+            self.also_in.get(&file.hash).is_some_and(|names| names.contains(&normal_name(&file.shoot)))
+                && !self.is_named_by(file)
+                && !self.ids.contains(&id(file))
+        };
+        self.may_have(file) && !is_of_another()
     }
 
     /// The same, but a record counts even if another shoot with its content and its shoot's name could have it. Many shoots were

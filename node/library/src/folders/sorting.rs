@@ -42,7 +42,8 @@ fn sort_like_others(
 ) -> Result<(), Failure> {
     let _alone = folder.lock();
     let mut own = folder.recorded(|_, item| {
-        members.has_item(item) || item.file().is_some_and(|file| members.is_named_by(file))
+        members.has_item(item)
+            || item.file().is_some_and(|file| members.is_named_by(file) || members.may_have(file))
     })?;
     let strays = files(&own).filter(|(_, file)| !members.has(file)).map(|(_, file)| file.hash).collect();
     members.add_split_off(&own, &folder.store().keys_with(&strays)?);

@@ -100,7 +100,7 @@ impl Library {
         };
         let moved = contents.iter().filter(|(_, was_moved)| **was_moved);
         let also_in = moved.map(|(content, _)| (*content, names_of_others(content))).collect();
-        Members { names: shoot.names.clone(), contents, also_in }
+        Members { names: shoot.names.clone(), contents, also_in, ids: BTreeSet::new() }
     }
 
     pub fn holders(&self, content: Hash) -> Vec<Holder> {
