@@ -119,7 +119,8 @@ impl<'a> Moves<'a> {
 
     /// Whether a file was sorted within its folder, or moved along with it.
     fn stays_home(&mut self, from: &'a [u8], to: &'a [u8]) -> bool {
-        let (old, new) = (parent(from), parent(to));
+        let old = parent(from);
+        let new = parent(to);
         if old == new || (!is_year_or_month(old) && ancestors(to).any(|folder| folder == old)) {
             return true;
         }

@@ -57,7 +57,7 @@ pub struct ShootFile {
     pub fingerprint: Fingerprint,
     pub hash: Hash,
     pub is_earlier: bool,
-    /// It came from a card into this very shoot, so the owner has typed the name.
+    /// The file was ingested from a card directly into this shoot, so the owner typed the shoot's name.
     pub is_from_card: bool,
 }
 

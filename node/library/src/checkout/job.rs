@@ -122,10 +122,8 @@ fn job_of(
         saved_over.entry((file.latest_path(), last)).or_default().push(file.entry().hash);
     }
     let is_wished = |file: &Listed<'_>| {
-        let (is_new, is_edit) = (
-            !(is_in_folders && layout.has_had(file.entry().hash, &file.latest_path())),
-            file.entry().details.is_edit,
-        );
+        let is_new = !(is_in_folders && layout.has_had(file.entry().hash, &file.latest_path()));
+        let is_edit = file.entry().details.is_edit;
         match part {
             Part::Card(contents) => file.version_of.is_none() && contents.contains(&file.entry().hash),
             // An edit comes by the moment of its folder, which says where it lies.

@@ -1,4 +1,4 @@
-//! What a photographer does with her jobs in a drawn month. `tests/it/model/jobs.rs` plays these on the real program.
+//! A photographer's actions in a random month. `tests/it/model/jobs.rs` plays these on the real program.
 
 use super::Dice;
 

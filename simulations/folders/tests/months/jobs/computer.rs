@@ -27,7 +27,7 @@ use crate::play::bring;
 use crate::story::Mishap;
 use crate::studio::{ROUNDS, Studio, World};
 
-/// What the node keeps about a folder of jobs, besides its tree.
+/// The node's state for a folder of jobs, besides its tree.
 #[derive(Clone, Default)]
 pub struct JobState {
     seen_leaving: BTreeSet<Path>,

@@ -33,9 +33,9 @@ pub struct Job {
     pub is_put_away: bool,
     /// The working folder that has an outdated copy.
     pub mirror: Option<Folder>,
-    /// It has been to another folder since, so that copy counts as made by hand, and a fetch would only add to it.
+    /// The job has moved to another folder since, so the mirror counts as made by hand, and a fetch would only add to it.
     has_left_mirror: bool,
-    /// That copy has it inside the job that it was split off. It stays in its folder, so that a fetch can split the copy, too.
+    /// The mirror still has these photos in their original job. This job is never moved, so that a fetch can split the mirror, too.
     is_split_off_mirror: bool,
 }
 
