@@ -351,6 +351,31 @@ fn work_that_leaves_with_its_folder_before_it_is_stored_counts_until_it_is_prote
     cluster.until("studio", "the owner has answered", |status| status["verdict"] == "safe");
 }
 
+#[test]
+fn a_job_that_leaves_unstored_while_the_node_is_off_is_missed_among_hundreds_with_the_same_file_names() {
+    let mut cluster = Cluster::easily_safe();
+    let jobs = cluster.place("Jobs");
+    write(&jobs, "Okafor/1.jpg", b"a photo");
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    cluster.until("studio", "it is backed up", |status| status["verdict"] == "safe");
+
+    // These catalogs cannot be checked, so they wait. All have one name, and each has a length of its own.
+    let count = 300;
+    for number in 0..count {
+        write(&jobs, &format!("Job {number:03}/Edits.lrcat.lock"), b"locked");
+        write(&jobs, &format!("Job {number:03}/Edits.lrcat"), &vec![b'x'; 1 + number]);
+    }
+    cluster.until("studio", "the catalogs wait", |status| status["not_backed_up"]["files"] == count);
+    cluster.kill("studio");
+    for name in ["Job 000", "Job 299"] {
+        fs::rename(jobs.join(name), cluster.place(name)).expect("moved away");
+    }
+    fs::rename(jobs.join("Job 150"), jobs.join("Smith")).expect("renamed");
+    cluster.start("studio");
+    let status = cluster.until("studio", "two are missed", |status| departed(status).len() >= 2);
+    assert_eq!(departed(&status), ["Job 000", "Job 299"]);
+}
+
 fn departed(status: &Value) -> Vec<&str> {
     let gaps = status["not_backed_up"]["named"].as_array().into_iter().flatten();
     let gone = gaps.filter(|gap| gap["reason"].as_str().is_some_and(|why| why.contains("moved or deleted")));

@@ -29,7 +29,7 @@ const ID_BYTES: usize = 8;
 
 /// A folder of this computer. It comes from the path that the folder was added under, and stays when its drive gets another name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct FolderId([u8; ID_BYTES]);
+pub struct FolderId(pub(super) [u8; ID_BYTES]);
 
 impl FolderId {
     pub fn of(path: &Path) -> Self {
@@ -65,9 +65,9 @@ pub struct FolderState {
     /// The mount points inside the folder below which some of those files lie.
     #[serde(default)]
     pub pending_mounts: Vec<Vec<u8>>,
-    /// One waiting file of each subfolder, with its whole path.
+    /// Written by versions before 0.11.0. Read it through [`Store::pending_work`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub pending_samples: Vec<Sample>,
+    pub(super) pending_samples: Vec<Sample>,
     /// Its own drive, or one that replaces that, was last seen without it. Unplugging that drive does not bring it back.
     #[serde(default)]
     pub is_deleted: bool,
@@ -339,7 +339,11 @@ fn encoded(item: &Option<Item>) -> Vec<u8> {
     item.as_ref().map(Item::encode).unwrap_or_default()
 }
 
-fn change_state(write: &WriteTransaction, id: FolderId, change: &dyn Fn(&mut FolderState)) -> Result<()> {
+pub(super) fn change_state(
+    write: &WriteTransaction,
+    id: FolderId,
+    change: &dyn Fn(&mut FolderState),
+) -> Result<()> {
     let mut table = write.open_table(FOLDERS)?;
     let Some(mut state) = table.get(&id.0[..])?.map(|row| state_of(row.value())).transpose()? else {
         return Ok(());

@@ -13,6 +13,7 @@ pub mod landing;
 mod later_setups;
 pub mod links;
 mod objects;
+pub mod pending;
 mod rows;
 pub mod scrubs;
 mod settings;

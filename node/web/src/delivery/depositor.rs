@@ -191,9 +191,13 @@ impl Delivery {
         let pictures: u64 =
             listing.photos.iter().map(|photo| listing.files[photo[0]].bytes.min(PICTURES_GUESS)).sum();
         let bytes = sealed_len(listing.zip_bytes + pictures);
-        let reply = self
-            .ask(Request::Begin { version: version(link, gallery), bytes, expires_ms: link.expires_ms }, &[])
-            .await?;
+        let request = Request::Begin { version: version(link, gallery), bytes, expires_ms: link.expires_ms };
+        let reply = {
+            let _in_order = self.network.deposit_order.lock().await;
+            // The link may have ended since it was listed, and the gateway may have removed its deposit already.
+            self.current(link).await?;
+            self.ask(request, &[]).await?
+        };
         if let Reply::Held { tally, .. } | Reply::NoRoom { tally } = &reply
             && tally.downloads > link.downloads
         {

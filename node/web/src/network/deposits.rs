@@ -27,6 +27,7 @@ pub async fn request(network: &Network, request: Request, sealed: &[u8]) -> io::
 
 /// Has a gateway remove a deposit; whether it confirmed that. This computer may be the gateway of another studio.
 pub async fn withdraw(network: &Network, gateway: NodeId, id: &str) -> bool {
+    let _in_order = network.deposit_order.lock().await;
     let request = Request::Remove { id: id.to_owned() };
     let reply = if gateway == facts::node_id(&network.engine) {
         let shelf = Arc::clone(&network.shelf);

@@ -76,6 +76,9 @@ pub struct Network {
     pub(crate) shelf: Arc<Shelf>,
     /// How far this studio's links are left at its gateway, by their ids.
     pub(crate) left: parking_lot::Mutex<BTreeMap<String, LeftDoc>>,
+    /// Orders the request that begins a deposit and the one that withdraws it. Otherwise a link that has just ended could be
+    /// announced again after its removal.
+    pub(crate) deposit_order: Mutex<()>,
     probes: probe::Probes,
     offers: parking_lot::Mutex<Vec<GatewayOffer>>,
     router: SetOnce<Router>,
@@ -84,9 +87,20 @@ pub struct Network {
 impl Network {
     /// `deposits` is the folder for what studios leave here.
     pub fn new(engine: &Arc<Engine>, local: SocketAddr, deposits: PathBuf) -> Arc<Self> {
-        let (keeper, state, proof, studios, left, probes, offers, router) = Default::default();
-        let (engine, shelf) = (Arc::clone(engine), Arc::new(Shelf::new(deposits)));
-        Arc::new(Self { engine, local, keeper, state, proof, studios, shelf, left, probes, offers, router })
+        Arc::new(Self {
+            engine: Arc::clone(engine),
+            local,
+            keeper: Mutex::default(),
+            state: watch::Sender::default(),
+            proof: watch::Sender::default(),
+            studios: gateway::Studios::default(),
+            shelf: Arc::new(Shelf::new(deposits)),
+            left: parking_lot::Mutex::default(),
+            deposit_order: Mutex::default(),
+            probes: probe::Probes::default(),
+            offers: parking_lot::Mutex::default(),
+            router: SetOnce::new(),
+        })
     }
 
     pub fn state(&self) -> Arc<State> {

@@ -18,6 +18,7 @@ mod misplaced;
 mod moved_jobs;
 mod other_drives;
 mod pace;
+mod pending_work;
 mod recent;
 mod remarks;
 mod renamed;
