@@ -55,6 +55,9 @@ fn play(life: Life, seed: u64, acts: usize) {
     if !(0..DRIVES).all(|drive| month.plug(drive)) {
         return;
     }
+    for folder in (0..DRIVES).map(Folder::Drive) {
+        write(&month.top(folder), "Contents.txt", format!("{folder:?}").as_bytes());
+    }
     month.protect();
     if life == Life::DeskAndRoad {
         month.cluster.join_studio("laptop", &["ssd"]);
@@ -108,7 +111,6 @@ impl Month {
         ask(&words!["naming", "set", "{shoot}/{stem}{ext}"]);
         for folder in (0..DRIVES).map(Folder::Drive) {
             let top = self.top(folder);
-            write(&top, "Contents.txt", format!("{folder:?}").as_bytes());
             ask(&words!["watch", "add", top, "--shoot-per-folder"]);
             self.until_recorded(folder);
         }

@@ -1,5 +1,6 @@
 //! Labels the files that a round has to store with their shoots and names.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_core::files::{Rank, split};
@@ -7,7 +8,7 @@ use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Presence};
 
 pub use super::labels::Label;
-use super::labels::{Labeller, Neighbour};
+use super::labels::{Labeller, Neighbour, VOTERS};
 use super::names::{is_year_or_month, job_of};
 use super::recognition::{NewFile, NewJobs};
 use super::shoots::Shoots;
@@ -116,13 +117,21 @@ impl Arrivals<'_> {
         labeller.jobs = imported;
 
         let mut labels = Labels::default();
+        let mut votes = BTreeMap::new();
         for (path, read) in self.maybe_listed(around) {
             let mut label = labeller.listed(path, read.file.hash).await?;
             if label.is_none() && self.is_working_folder && is_frame(path) {
-                let holders = library.holding(&read.file).await?;
-                let readable = holders.into_iter().filter(|holder| holder.is_readable);
-                let first = readable.map(|holder| holder.shoot).min();
-                label = first.map(|shoot| Label { shoot, name: path.clone(), is_guest: true });
+                let mut holders = library.holding(&read.file).await?;
+                holders.retain(|holder| holder.is_readable);
+                // A photo of an unformatted card is in two shoots. Its sidecars must go to the one that its neighbours came from.
+                let job = job_of(path);
+                if holders.len() > 1 && !votes.contains_key(job) {
+                    votes.insert(job, self.shoots_of_photos_in(job, around, library).await?);
+                }
+                let votes_for = |shoot: &String| votes.get(job).and_then(|votes| votes.get(shoot)).copied();
+                let shoots = holders.into_iter().map(|holder| holder.shoot);
+                let shoot = shoots.min_by_key(|shoot| (Reverse(votes_for(shoot)), shoot.clone()));
+                label = shoot.map(|shoot| Label { shoot, name: path.clone(), is_guest: true });
             }
             let Some(Label { shoot, name, is_guest }) = label else { continue };
             let file = FileItem { shoot, name, is_guest, ..read.file.clone() };
@@ -139,6 +148,27 @@ impl Arrivals<'_> {
             }
         }
         Ok(labels)
+    }
+
+    /// Counts the photos in `job` by their shoots: the recorded ones, and a sample of the new ones that the library has.
+    async fn shoots_of_photos_in<E>(
+        &self,
+        job: &[u8],
+        around: &Surroundings,
+        library: &dyn Shoots<E>,
+    ) -> Result<BTreeMap<String, usize>, E> {
+        let mut counts = BTreeMap::<_, usize>::new();
+        for file in around.present().filter(|file| is_frame(&file.path) && job_of(&file.path) == job) {
+            *counts.entry(file.shoot.clone()).or_default() += 1;
+        }
+        let new = self.added().filter(|path| is_frame(path) && job_of(path) == job);
+        let new = Vec::from_iter(new.filter_map(|path| self.known(path)));
+        for read in new.iter().step_by(new.len().div_ceil(VOTERS).max(1)) {
+            for holder in library.holding(&read.file).await? {
+                *counts.entry(holder.shoot).or_default() += 1;
+            }
+        }
+        Ok(counts)
     }
 
     /// The content of a file that is or was recorded at `path`.

@@ -19,7 +19,7 @@ use crate::tree::{ancestors, is_frame, is_within, last_name};
 /// The shoot of files that lie in no folder with a name.
 const LOOSE: &str = "Working folder";
 /// So many of a folder's files are asked what its shoot is called by now.
-const VOTERS: usize = 15;
+pub const VOTERS: usize = 15;
 
 /// A recorded file near the new ones.
 #[derive(Clone)]
@@ -28,7 +28,7 @@ pub struct Neighbour {
     /// Only its length, head and hash.
     content: FileItem,
     pub presence: Presence,
-    shoot: String,
+    pub shoot: String,
     name: Vec<u8>,
     is_guest: bool,
 }
