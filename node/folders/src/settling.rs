@@ -2,6 +2,7 @@
 //!
 //! It goes by what was seen here: the clock of whoever writes to a share may be wrong.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher};
 
@@ -11,12 +12,16 @@ use safelight_proto::journal::FileItem;
 
 use crate::disk::{Found, Stat};
 use crate::scan::Scan;
-use crate::tree::Path;
+use crate::tree::{Path, package, parent};
 
-/// Files that are read at a time: after a restart no more are read again.
-const AT_A_TIME: usize = 2000;
+/// The files of one round.
+const ROUND_FILES: usize = 2000;
 /// More files are read in so many rounds, since each round scans them all.
 const ROUNDS: usize = 16;
+/// The bytes of one round: about two minutes of a hard disk. New work waits that long.
+const ROUND_BYTES: u64 = 16 << 30;
+/// A round may have this many bytes for each pending file. Its scan then takes a few percent of its time.
+const ROUND_BYTES_PER_PENDING_FILE: u64 = 100_000;
 /// Files that change within this time of each other may have one cause.
 const COMPANY_MS: u64 = 30_000;
 
@@ -95,24 +100,37 @@ impl Settling {
         }
     }
 
-    /// The files to read now. A photo is not parted from its sidecars, and an open catalog is read only while all of it is at rest.
+    /// The files to read now, sorted. If they are too many for one round, the subfolders with the newest work come first.
+    /// A photo is not parted from its sidecars, and an open catalog is read only while all of it is at rest.
     pub fn due(&self, scan: &Scan) -> Vec<Path> {
-        let most = AT_A_TIME.max(self.0.len() / ROUNDS);
         let unsettled = self.0.iter().filter(|(_, pending)| !pending.is_settled);
         let busy_catalogs = BTreeSet::from_iter(unsettled.filter_map(|(path, _)| scan.locked_catalog(path)));
-        let mut due = Vec::<Path>::new();
+        let mut by_folder = BTreeMap::<_, Vec<_>>::new();
         for (path, pending) in &self.0 {
-            if due.len() >= most && due.last().is_some_and(|last| split(last).0 != split(path).0) {
-                break;
-            }
-            let is_ready = pending.is_settled && pending.reading.is_none() && !pending.has_failed;
-            if is_ready
-                && scan.stat(path).is_some()
-                && scan.locked_catalog(path).is_none_or(|catalog| !busy_catalogs.contains(catalog))
-            {
-                due.push(path.clone());
+            let is_ready = pending.is_settled
+                && pending.reading.is_none()
+                && !pending.has_failed
+                && scan.locked_catalog(path).is_none_or(|catalog| !busy_catalogs.contains(catalog));
+            if let Some(stat) = scan.stat(path).filter(|_| is_ready) {
+                by_folder.entry(parent(package(path).unwrap_or(path))).or_default().push((path, stat));
             }
         }
+        let mut folders = Vec::from_iter(by_folder.into_values());
+        folders.sort_by_cached_key(|files| Reverse(files.iter().map(|(_, stat)| stat.modified_ns).max()));
+
+        let most_files = ROUND_FILES.max(self.0.len() / ROUNDS);
+        let most_bytes = ROUND_BYTES.max(self.0.len() as u64 * ROUND_BYTES_PER_PENDING_FILE);
+        let mut due = Vec::<Path>::new();
+        let mut bytes = 0_u64;
+        for (path, stat) in folders.into_iter().flatten() {
+            let is_full = due.len() >= most_files || bytes >= most_bytes;
+            if is_full && due.last().is_some_and(|last| split(last).0 != split(path).0) {
+                break;
+            }
+            due.push(path.clone());
+            bytes = bytes.saturating_add(stat.bytes);
+        }
+        due.sort_unstable();
         due
     }
 

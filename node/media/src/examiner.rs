@@ -25,6 +25,8 @@ pub struct Examiner {
     args: Vec<OsString>,
     worker: Option<Worker>,
     pending: Option<Pending>,
+    /// The last frame of the pending answer, if [`Self::has_thumbnail`] has taken it from the child.
+    last_frame: Option<Vec<u8>>,
 }
 
 /// What the answer to a request is checked against.
@@ -36,7 +38,12 @@ struct Pending {
 impl Examiner {
     /// `program`, given `args`, has to call [`serve`](crate::serve). It is started when it is first needed.
     pub fn new(program: PathBuf, args: Vec<OsString>) -> Self {
-        Self { program, args, worker: None, pending: None }
+        Self { program, args, worker: None, pending: None, last_frame: None }
+    }
+
+    /// Whether a child has been started, and has not been stopped since.
+    pub fn is_running(&self) -> bool {
+        self.worker.is_some()
     }
 
     /// Sets the child to work and returns. Discards an earlier `begin` that was not finished.
@@ -56,18 +63,47 @@ impl Examiner {
 
     /// Waits at most 8 s for the answer to the last `begin`. What could not be found is `None`.
     pub fn finish(&mut self) -> Examined {
-        let (Some(pending), Some(worker)) = (self.pending.take(), &self.worker) else {
+        let deadline = Instant::now() + ANSWER_WAIT;
+        let facts = self.facts_by(deadline);
+        Examined { thumbnail: self.thumbnail_by(deadline), ..facts }
+    }
+
+    /// The first half of [`Self::finish`]. The child goes on with the thumbnail meanwhile.
+    pub fn facts(&mut self) -> Examined {
+        self.facts_by(Instant::now() + ANSWER_WAIT)
+    }
+
+    /// The second half of [`Self::finish`].
+    pub fn thumbnail(&mut self) -> Option<Vec<u8>> {
+        self.thumbnail_by(Instant::now() + ANSWER_WAIT)
+    }
+
+    /// Whether the child is done with the thumbnail. Call it after [`Self::facts`].
+    pub fn has_thumbnail(&mut self) -> bool {
+        if let Some(worker) = self.worker.as_ref().filter(|_| self.last_frame.is_none()) {
+            self.last_frame = worker.frames.try_recv().ok();
+        }
+        self.last_frame.is_some() || self.worker.is_none()
+    }
+
+    fn facts_by(&mut self, deadline: Instant) -> Examined {
+        let Some((pending, worker)) = self.pending.as_ref().zip(self.worker.as_ref()) else {
             return Examined::default();
         };
-        let deadline = Instant::now() + ANSWER_WAIT;
         let facts = worker.receive(deadline).and_then(|frame| wire::decode_facts(&frame, pending.file_bytes));
-        let last_frame = facts.as_ref().and_then(|_| worker.receive(deadline));
-        if last_frame.is_none() {
+        if facts.is_none() {
             self.stop();
         }
-        let thumbnail =
-            last_frame.filter(|_| pending.want == Want::FactsAndThumbnail).and_then(wire::decode_thumbnail);
-        Examined { thumbnail, ..facts.unwrap_or_default() }
+        facts.unwrap_or_default()
+    }
+
+    fn thumbnail_by(&mut self, deadline: Instant) -> Option<Vec<u8>> {
+        let pending = self.pending.take()?;
+        let frame = self.last_frame.take().or_else(|| self.worker.as_ref()?.receive(deadline));
+        if frame.is_none() {
+            self.stop();
+        }
+        frame.filter(|_| pending.want == Want::FactsAndThumbnail).and_then(wire::decode_thumbnail)
     }
 
     /// Reads the marks of a sidecar that is in memory, however it begins. Discards a `begin` that was not finished.
@@ -116,6 +152,7 @@ impl Examiner {
     }
 
     fn stop(&mut self) {
+        self.last_frame = None;
         if let Some(worker) = self.worker.take() {
             worker.kill();
         }

@@ -101,6 +101,7 @@ impl RollReader {
             done: plan.segments.start,
             plan,
             sealed: Vec::new(),
+            filled: 0,
         }
     }
 }
@@ -115,6 +116,8 @@ pub struct RangeDecoder<'a> {
     done: u64,
     /// Sealed bytes from the start of that segment on.
     sealed: Vec<u8>,
+    /// The length of those bytes. The buffer never shrinks, so that it is not zeroed again for each stripe.
+    filled: usize,
 }
 
 impl RangeDecoder<'_> {
@@ -135,8 +138,9 @@ impl RangeDecoder<'_> {
         self.next_stripe += 1;
         let shape = self.reader.geometry.shape;
         let len = self.reader.geometry.stripe_len() as usize;
-        let start = self.sealed.len();
-        self.sealed.resize(start + len, 0);
+        let start = self.filled;
+        self.filled += len;
+        self.sealed.resize(self.filled.max(self.sealed.len()), 0);
         self.decode(stripe, units, start).map_err(|error| RestoreError::Code { stripe, error })?;
         // What stands before the first segment is nobody's: the stripe began earlier.
         let stripe_offset = stripe * len as u64;
@@ -144,7 +148,9 @@ impl RangeDecoder<'_> {
         let mut at = if start == 0 { lead } else { 0 };
         while let Some(segment) = shape.segment(self.done).filter(|s| self.plan.segments.contains(&s.number))
         {
-            let Some(sealed) = self.sealed.get_mut(at..at + segment.sealed_len()) else { break };
+            let Some(sealed) = self.sealed[..self.filled].get_mut(at..at + segment.sealed_len()) else {
+                break;
+            };
             let plain = self.reader.opener.open(&segment, sealed)?;
             let end = segment.plain_offset + plain.len() as u64;
             let from = self.plan.plain.start.clamp(segment.plain_offset, end);
@@ -156,7 +162,10 @@ impl RangeDecoder<'_> {
             at += segment.sealed_len();
             self.done += 1;
         }
-        self.sealed.drain(..at);
+        if at > 0 {
+            self.sealed.copy_within(at..self.filled, 0);
+            self.filled -= at;
+        }
         Ok(())
     }
 
@@ -164,7 +173,7 @@ impl RangeDecoder<'_> {
     fn decode(&mut self, stripe: u64, units: &[(u8, &[u8])], start: usize) -> Result<(), CodeError> {
         let unit = self.reader.geometry.unit as usize;
         let needed = self.reader.data_units(&self.plan, stripe);
-        let out = &mut self.sealed[start..];
+        let out = &mut self.sealed[start..self.filled];
         let own = |row: u8| {
             let same = |(index, bytes): &&(u8, &[u8])| *index == row && bytes.len() == unit;
             units.iter().find(same).map(|(_, bytes)| (row, *bytes))

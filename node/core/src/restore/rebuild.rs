@@ -41,6 +41,8 @@ pub struct Rebuilder {
     next: u64,
     /// Sealed bytes that are decoded and not yet coded.
     sealed: Vec<u8>,
+    /// The length of those bytes. The buffer never shrinks, so that it is not zeroed again for each stripe.
+    filled: usize,
 }
 
 impl Rebuilder {
@@ -56,6 +58,7 @@ impl Rebuilder {
             hash: blake3::Hasher::new(),
             next: 0,
             sealed: Vec::new(),
+            filled: 0,
         })
     }
 
@@ -79,19 +82,22 @@ impl Rebuilder {
         let stripe = self.wants().ok_or(RebuildError::Stripe(self.next))?;
         self.next += 1;
         let len = self.from.stripe_len();
-        let start = self.sealed.len();
-        self.sealed.resize(start + len as usize, 0);
-        let decoded = self.decoder.decode(units, &mut self.sealed[start..]);
+        let start = self.filled;
+        let end = start + len as usize;
+        self.sealed.resize(end.max(self.sealed.len()), 0);
+        let decoded = self.decoder.decode(units, &mut self.sealed[start..end]);
         decoded.map_err(|error| RebuildError::Code { stripe, error })?;
         // The last stripe's padding is no part of the stream.
         let left = self.from.shape.sealed_len() - stripe * len;
-        self.sealed.truncate(start + left.min(len) as usize);
-        self.hash.update(&self.sealed[start..]);
+        let end = start + left.min(len) as usize;
+        self.hash.update(&self.sealed[start..end]);
 
-        let whole = self.sealed.len() - self.sealed.len() % self.to_stripe;
-        let ready = if self.wants().is_none() { self.sealed.len() } else { whole };
+        let ready = if self.wants().is_none() { end } else { end - end % self.to_stripe };
         self.coder.push(&self.sealed[..ready], write).map_err(RebuildError::Sink)?;
-        self.sealed.drain(..ready);
+        if ready > 0 {
+            self.sealed.copy_within(ready..end, 0);
+        }
+        self.filled = end - ready;
         Ok(())
     }
 

@@ -6,14 +6,16 @@
 //! follows by arithmetic. Unlike a library's iterators this walk goes on after damage and reports which
 //! groups are bad.
 
+use std::cell::RefCell;
 use std::fs::File;
 use std::io;
 use std::ops::Range;
 use std::path::Path;
 
+use bao_tree::io::sync::ReadAt;
 use blake3::hazmat::{ChainingValue, HasherExt, Mode, merge_subtrees_non_root, merge_subtrees_root};
 use safelight_core::code::{HashedTree, TreeHasher};
-use safelight_platform::fs::direct::{Reader, read_through};
+use safelight_platform::fs::direct::{Reader, read_part};
 use safelight_platform::fs::file::PositionedIo;
 use safelight_proto::id::Hash;
 
@@ -21,6 +23,7 @@ use crate::groups::{GROUP, Groups, count};
 
 /// Bytes of a pair of hashes.
 const PAIR: u64 = 64;
+const OUTBOARD_PAGE: usize = 4096;
 
 /// Length of the outboard of a shard of `len` bytes; zero where the shard is one group.
 pub(crate) fn outboard_len(len: u64) -> u64 {
@@ -47,6 +50,37 @@ impl<'a> GroupReader<'a> {
     }
 }
 
+/// Reads an outboard a page at a time. Its pairs are needed in their order, one for each group.
+#[derive(Debug)]
+pub(crate) struct OutboardReader<'a> {
+    file: &'a File,
+    /// The offset and the bytes of the last read.
+    page: RefCell<(u64, Vec<u8>)>,
+}
+
+impl<'a> OutboardReader<'a> {
+    pub(crate) fn new(file: &'a File) -> Self {
+        Self { file, page: RefCell::default() }
+    }
+}
+
+impl ReadAt for OutboardReader<'_> {
+    fn read_at(&self, at: u64, into: &mut [u8]) -> io::Result<usize> {
+        let (start, bytes) = &mut *self.page.borrow_mut();
+        if !(*start..*start + bytes.len() as u64).contains(&at) {
+            *start = at;
+            bytes.resize(OUTBOARD_PAGE - at as usize % OUTBOARD_PAGE, 0);
+            let read = PositionedIo::read_at(self.file, bytes, at);
+            bytes.truncate(*read.as_ref().unwrap_or(&0));
+            read?;
+        }
+        let rest = &bytes[(at - *start) as usize..];
+        let len = rest.len().min(into.len());
+        into[..len].copy_from_slice(&rest[..len]);
+        Ok(len)
+    }
+}
+
 /// A shard's data and outboard, to be read with every group checked.
 #[derive(Debug)]
 pub(crate) struct Tree<'a> {
@@ -54,7 +88,7 @@ pub(crate) struct Tree<'a> {
     pub(crate) len: u64,
     pub(crate) data: &'a File,
     /// Not read where the shard is one group.
-    pub(crate) outboard: Option<&'a File>,
+    pub(crate) outboard: Option<&'a OutboardReader<'a>>,
 }
 
 impl Tree<'_> {
@@ -111,7 +145,7 @@ impl Tree<'_> {
     /// The pair at a place of the outboard, if it is readable and right.
     fn pair(&self, at: u64, expected: &ChainingValue, root: bool) -> Option<(ChainingValue, ChainingValue)> {
         let mut bytes = [0; PAIR as usize];
-        self.outboard?.read_exact_at(&mut bytes, at * PAIR).ok()?;
+        self.outboard?.read_exact_at(at * PAIR, &mut bytes).ok()?;
         let (left, right) = bytes.split_at(32);
         let (left, right): (ChainingValue, ChainingValue) = (left.try_into().ok()?, right.try_into().ok()?);
         let parent = if root {
@@ -125,8 +159,12 @@ impl Tree<'_> {
 
 /// BLAKE3 of a whole file and its tree, from its bytes alone, as they are on the medium.
 pub(crate) fn read_tree(path: &Path) -> io::Result<HashedTree> {
-    let mut hasher = TreeHasher::new();
-    read_through(&File::open(path)?, |bytes| hasher.update(bytes))?;
+    read_rest_of_tree(path, TreeHasher::new())
+}
+
+/// The same if `hasher` has taken the beginning of the file from the medium already.
+pub(crate) fn read_rest_of_tree(path: &Path, mut hasher: TreeHasher) -> io::Result<HashedTree> {
+    read_part(&File::open(path)?, hasher.count()..u64::MAX, |bytes| hasher.update(bytes))?;
     Ok(hasher.finish())
 }
 
@@ -192,6 +230,7 @@ mod tests {
             let bao = PreOrderMemOutboard::create(&bytes, BlockSize::from_chunk_log(4));
             prop_assert_eq!(bao.data.len() as u64, outboard_len(len as u64));
             let outboard = file(&bao.data);
+            let outboard = OutboardReader::new(&outboard);
             let bad = Groups::from_indexes(flips.iter().map(|f| {
                 let at = f.index(len);
                 bytes[at] ^= 0x40;
@@ -221,6 +260,8 @@ mod tests {
         let bytes = content(10 * GROUP as usize + 5);
         let bao = PreOrderMemOutboard::create(&bytes, BlockSize::from_chunk_log(4));
         let (data, outboard, empty) = (file(&bytes), file(&bao.data), file(&[]));
+        let outboard = OutboardReader::new(&outboard);
+        let empty = OutboardReader::new(&empty);
         let hash = Hash(*bao.root.as_bytes());
         let tree = Tree { hash, len: bytes.len() as u64, data: &data, outboard: Some(&outboard) };
         let (part, bad) = damaged(&tree, &Groups::from_ranges([3..5, 10..11]));

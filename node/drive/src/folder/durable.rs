@@ -5,10 +5,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use safelight_core::code::TreeHasher;
 use safelight_platform::fs::direct::{StillInUse, Writer};
 use safelight_platform::fs::file;
 use safelight_proto::id::Hash;
 
+use super::early_read_back::EarlyReadBack;
 use super::volume::Inner;
 use crate::error::DriveError;
 
@@ -63,6 +65,7 @@ pub struct ShardDraft {
     writer: Writer,
     path: PathBuf,
     written: u64,
+    read_back: EarlyReadBack,
     reserved: Reservation,
     kept: bool,
     volume: Arc<Inner>,
@@ -74,11 +77,17 @@ impl ShardDraft {
         reserved: Reservation,
         volume: Arc<Inner>,
     ) -> Result<Self, DriveError> {
-        let user = Arc::clone(&volume);
-        let goes_on: StillInUse = Arc::new(move || user.goes_on().is_ok());
-        let writer = File::create_new(&path).and_then(|file| Writer::new(file, goes_on));
+        let writer = File::create_new(&path).and_then(|file| Writer::new(file, still_in_use(&volume)));
         let writer = writer.map_err(|e| DriveError::io(&path, e))?;
-        Ok(Self { writer, path, written: 0, reserved, kept: false, volume })
+        Ok(Self {
+            writer,
+            path,
+            written: 0,
+            read_back: EarlyReadBack::default(),
+            reserved,
+            kept: false,
+            volume,
+        })
     }
 
     /// Appends bytes. More than was reserved is refused, so that a volume cannot overrun its capacity.
@@ -90,16 +99,29 @@ impl ShardDraft {
         }
         self.writer.write_all(bytes).map_err(|e| DriveError::io(&self.path, e))?;
         self.written = after;
+        self.read_back.follow(&self.path, self.writer.written());
         Ok(())
     }
 
     /// Makes the bytes durable and hands over the file, which from now on is the caller's to place.
     pub(super) fn seal(mut self) -> Result<Sealed, DriveError> {
         self.writer.finish().map_err(|e| DriveError::io(&self.path, e))?;
+        let read_back = std::mem::take(&mut self.read_back).finish(&still_in_use(&self.volume));
         self.kept = true;
         let reserved = std::mem::take(&mut self.reserved);
-        Ok(Sealed { path: self.path.clone(), len: self.written, fleeting: true, _reserved: reserved })
+        Ok(Sealed {
+            path: self.path.clone(),
+            len: self.written,
+            fleeting: true,
+            read_back,
+            _reserved: reserved,
+        })
     }
+}
+
+fn still_in_use(volume: &Arc<Inner>) -> StillInUse {
+    let volume = Arc::clone(volume);
+    Arc::new(move || volume.goes_on().is_ok())
 }
 
 impl Drop for ShardDraft {
@@ -118,6 +140,8 @@ pub(super) struct Sealed {
     pub(super) len: u64,
     /// Nobody can go on with it if it is not placed: then it is removed.
     pub(super) fleeting: bool,
+    /// The hash of the file's beginning, as far as that was read back already.
+    pub(super) read_back: TreeHasher,
     pub(super) _reserved: Reservation,
 }
 

@@ -17,7 +17,7 @@
 //! verify each group.
 //!
 //! In the order of the data: [`marker`] the volume's identity, [`naming`] its drive's name, `volume` and `condition`
-//! opening and accounting, `durable`, `place` and `outboard` the durable write, `receive` and `send` streams, `read`
+//! opening and accounting, `durable`, `early_read_back`, `place` and `outboard` the durable write, `receive` and `send` streams, `read`
 //! verified reads, `care` scrub, quarantine and removal, `uncounted` files that the ledger lacks, `closing` releasing a
 //! drive, `work` calls that may hang, `failing` dead drives, `unreadable` files that cannot be read.
 
@@ -25,6 +25,7 @@ mod care;
 pub(crate) mod closing;
 pub(crate) mod condition;
 pub(crate) mod durable;
+mod early_read_back;
 pub(crate) mod failing;
 mod lock;
 pub mod marker;

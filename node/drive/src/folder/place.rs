@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::{fs, io};
 
+use safelight_core::code::TreeHasher;
 use safelight_platform::fs::durable::{sync_dir, sync_file};
 use safelight_platform::fs::file;
 use safelight_proto::id::Hash;
@@ -12,9 +13,17 @@ use safelight_proto::id::Hash;
 use super::condition::{aside, size_of};
 use super::durable::{Durable, Sealed, ShardDraft};
 use super::volume::{FsVolume, Inner};
-use crate::bao::tree::read_tree;
+use crate::bao::tree::read_rest_of_tree;
 use crate::error::{Damage, DriveError, Result};
 use crate::groups::Groups;
+
+/// A shard file that has its name, and has yet to be proven.
+struct Named {
+    hash: Hash,
+    len: u64,
+    /// See [`Sealed::read_back`].
+    read_back: TreeHasher,
+}
 
 impl FsVolume {
     /// Makes written shards durable, each under the hash it is to have. Many at once share the fsyncs of
@@ -66,37 +75,38 @@ impl FsVolume {
     /// Gives sealed files their names and proves them.
     pub(super) async fn place(&self, sealed: Vec<(Hash, Result<Sealed>)>) -> Vec<Result<Durable>> {
         let _one = self.0.placing.lock().await;
-        let mut placed = Vec::with_capacity(sealed.len());
+        let mut named = Vec::with_capacity(sealed.len());
         for (hash, sealed) in sealed {
-            placed.push(match sealed {
-                Ok(sealed) => self.name(hash, sealed).await.map(|len| (hash, len)),
+            named.push(match sealed {
+                Ok(sealed) => self.name(hash, sealed).await,
                 Err(error) => Err(self.explain(error).await),
             });
         }
         let synced = self.0.work(|inner| Ok(sync_dir(&inner.folders.shards()))).await;
-        for one in &mut placed {
-            if let Ok((hash, len)) = *one
-                && let Err(error) = self.proven(hash, len, &synced).await
-            {
-                *one = Err(error);
-            }
+        let mut placed = Vec::with_capacity(named.len());
+        for named in named {
+            placed.push(match named {
+                Ok(named) => self.prove_named(named, &synced).await,
+                Err(error) => Err(error),
+            });
         }
         let settled = self.settle(placed).await;
         self.0.state().unproven.clear();
         settled
     }
 
-    /// That a shard's name is durable and its file reads back as it is to be.
-    async fn proven(&self, hash: Hash, len: u64, synced: &Result<io::Result<()>>) -> Result<()> {
+    /// Checks that a shard's name is durable and that its file reads back correctly. Returns its hash and length.
+    async fn prove_named(&self, named: Named, synced: &Result<io::Result<()>>) -> Result<(Hash, u64)> {
+        let Named { hash, len, read_back } = named;
         if let Ok(Err(error)) = synced {
             return Err(self.fail(hash, error).await);
         }
-        self.read_back(hash, len).await
+        self.read_rest_back(hash, len, read_back).await.map(|()| (hash, len))
     }
 
     /// Moves a sealed file to its name. A file that has the name already is kept if it is good: it was
     /// durable, and the new one is not yet.
-    async fn name(&self, hash: Hash, sealed: Sealed) -> Result<u64> {
+    async fn name(&self, hash: Hash, mut sealed: Sealed) -> Result<Named> {
         let is_there = self.0.work(move |inner| Ok(inner.folders.shard(hash).exists())).await?;
         let stands = match is_there {
             false => false,
@@ -113,6 +123,8 @@ impl FsVolume {
             },
         };
         let len = sealed.len;
+        // The part that was read of the new file proves nothing about one that stays in its place.
+        let read_back = if stands { TreeHasher::new() } else { std::mem::take(&mut sealed.read_back) };
         let name = move |inner: &Arc<Inner>| match stands {
             // A second copy of it among the drafts goes with `sealed`, or when the volume is opened next.
             true => {
@@ -128,13 +140,18 @@ impl FsVolume {
                 named.map_err(|error| inner.fail(hash, error))
             }
         };
-        self.0.work(name).await.map(|()| len)
+        self.0.work(name).await.map(|()| Named { hash, len, read_back })
     }
 
     /// Verifies a shard file from the medium and writes its outboard. A file with other content is quarantined.
     pub(super) async fn read_back(&self, hash: Hash, len: u64) -> Result<()> {
+        self.read_rest_back(hash, len, TreeHasher::new()).await
+    }
+
+    async fn read_rest_back(&self, hash: Hash, len: u64, so_far: TreeHasher) -> Result<()> {
         let read = move |inner: &Arc<Inner>| {
-            let read = read_tree(&inner.folders.shard(hash)).map_err(|error| inner.fail(hash, error))?;
+            let read = read_rest_of_tree(&inner.folders.shard(hash), so_far);
+            let read = read.map_err(|error| inner.fail(hash, error))?;
             if read.hash() == hash && read.len() == len {
                 return inner.write_outboard(&read);
             }

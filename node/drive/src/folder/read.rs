@@ -12,7 +12,7 @@ use safelight_proto::id::Hash;
 use safelight_proto::shard::{BLOCK, ShardId};
 
 use super::volume::{FsVolume, Inner};
-use crate::bao::tree::{Tree, outboard_len, read_tree};
+use crate::bao::tree::{OutboardReader, Tree, outboard_len, read_tree};
 use crate::error::{Damage, DriveError, Result};
 use crate::groups::{GROUP, Groups};
 
@@ -48,7 +48,7 @@ impl ShardReader {
         self.volume.goes_on()?;
         let mut out = Vec::with_capacity((bytes.end - bytes.start) as usize);
         let mut bad = Groups::none();
-        self.tree().walk(&Groups::touching(bytes.clone()), &mut |group, content| {
+        self.walk(&Groups::touching(bytes.clone()), &mut |group, content| {
             match content {
                 None => bad.push(group.start / GROUP..group.end.div_ceil(GROUP)),
                 Some(content) => {
@@ -79,7 +79,7 @@ impl ShardReader {
     /// the page cache again: nobody is going to ask for it, and others' pages are worth more.
     pub(super) fn damaged(&self, step: &mut impl FnMut(u64) -> bool) -> Option<Groups> {
         let (mut bad, mut stepped) = (Groups::none(), 0);
-        let walked = self.tree().walk(&Groups::all(self.len), &mut |group, content| {
+        let walked = self.walk(&Groups::all(self.len), &mut |group, content| {
             if content.is_none() {
                 bad.push(group.start / GROUP..group.end.div_ceil(GROUP));
             }
@@ -108,8 +108,15 @@ impl ShardReader {
         self.outboard.as_ref()
     }
 
-    fn tree(&self) -> Tree<'_> {
-        Tree { hash: self.hash, len: self.len, data: &self.data, outboard: self.outboard.as_ref() }
+    /// See [`Tree::walk`].
+    fn walk<E>(
+        &self,
+        want: &Groups,
+        visit: &mut impl FnMut(Range<u64>, Option<&[u8]>) -> std::result::Result<(), E>,
+    ) -> std::result::Result<(), E> {
+        let outboard = self.outboard.as_ref().map(OutboardReader::new);
+        Tree { hash: self.hash, len: self.len, data: &self.data, outboard: outboard.as_ref() }
+            .walk(want, visit)
     }
 }
 

@@ -10,6 +10,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::{fs, io};
 
+use safelight_core::code::TreeHasher;
 use safelight_platform::fs::direct::{BLOCK, Block, bypass_cache, write_at};
 use safelight_platform::fs::durable::sync;
 use safelight_platform::fs::file;
@@ -20,7 +21,7 @@ use super::durable::{Durable, Reservation, Sealed};
 use super::volume::{FsVolume, Inner};
 use crate::bao::pieces::{Pieces, pieces};
 use crate::bao::stream::{Broken, Piece, decode, stream_len};
-use crate::bao::tree::Tree;
+use crate::bao::tree::{OutboardReader, Tree};
 use crate::error::{DriveError, Result};
 use crate::groups::{GROUP, Groups};
 
@@ -223,6 +224,7 @@ impl Partial {
                 path,
                 len: self.len,
                 fleeting: false,
+                read_back: TreeHasher::new(),
                 _reserved: Reservation::default(),
             }),
             self.lease,
@@ -240,7 +242,7 @@ struct Run<'a> {
 
 impl<'a> Run<'a> {
     fn new(file: &'a File) -> Self {
-        Self { file, start: 0, block: Block::zeroed(), len: 0 }
+        Self { file, start: 0, block: Block::take(), len: 0 }
     }
 
     /// Whether so many bytes of that place can be added before a write.
@@ -268,7 +270,7 @@ impl<'a> Run<'a> {
 /// The groups that verify against the hash, by reading what is there.
 fn verified(hash: Hash, len: u64, data: &File, outboard: &File) -> Groups {
     let mut good = Groups::none();
-    let tree = Tree { hash, len, data, outboard: Some(outboard) };
+    let tree = Tree { hash, len, data, outboard: Some(&OutboardReader::new(outboard)) };
     let walked = tree.walk(&Groups::all(len), &mut |group, content| {
         if content.is_some() {
             good.push(group.start / GROUP..group.end.div_ceil(GROUP));

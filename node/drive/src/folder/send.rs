@@ -16,7 +16,7 @@ use tokio::sync::mpsc;
 use super::read::ShardReader;
 use super::volume::FsVolume;
 use crate::bao::stream::{MAX_PROOF_GROUPS, chunk_ranges, tree};
-use crate::bao::tree::GroupReader;
+use crate::bao::tree::{GroupReader, OutboardReader};
 use crate::error::{DriveError, Result};
 use crate::groups::Groups;
 
@@ -84,7 +84,7 @@ fn encode(
 ) -> std::result::Result<(), EncodeError> {
     let (hash, len) = (reader.hash(), reader.len());
     // A shard of one group has no outboard, and none is read for it.
-    let data = reader.outboard().unwrap_or(reader.data());
+    let data = OutboardReader::new(reader.outboard().unwrap_or(reader.data()));
     let outboard = PreOrderOutboard { root: hash.0.into(), tree: tree(len), data };
     let mut out = Pieces { pieces, piece: Vec::with_capacity(PIECE) };
     out.write_all(&len.to_le_bytes())?;

@@ -8,6 +8,7 @@ pub mod absence;
 pub mod account;
 mod census;
 pub mod contents;
+pub mod copier;
 pub mod drive;
 pub mod error;
 pub mod folder;

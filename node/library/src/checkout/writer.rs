@@ -12,13 +12,13 @@ use safelight_folders::disk::{Stat, Writer};
 use safelight_folders::tree::{ancestors, last_name, parent};
 use safelight_platform::device::keeps_change_times;
 use safelight_platform::fs::dir::{Dir, rename_new};
-use safelight_platform::fs::direct::read_through;
 use safelight_platform::fs::durable::sync_many;
 use safelight_platform::fs::times::{modified_ns, set_modified};
 use safelight_platform::fs::{file, rights, tags};
 use safelight_platform::path::from_bytes;
 use safelight_proto::journal::{FileItem, FolderItem, Tags};
 
+use super::copier::hash_on_drive;
 use super::drive::{Drive, as_path, folder_item, stat};
 use super::staging::Staging;
 use crate::listing::as_of::AsOf;
@@ -126,9 +126,9 @@ impl<'a> FolderWriter<'a> {
 
     fn check(&self, path: &Path, file: &FileItem) -> io::Result<()> {
         self.go_on()?;
-        let mut hasher = blake3::Hasher::new();
-        read_through(&File::open(path)?, |bytes| _ = hasher.update(bytes))?;
-        if file.hash == hasher.finalize().into() {
+        let is_verified =
+            |staging: &Staging| path == staging.path(file.hash) && staging.verified.lock().remove(&file.hash);
+        if self.staging.is_some_and(is_verified) || hash_on_drive(path)? == file.hash {
             Ok(())
         } else {
             Err(io::Error::other("it does not read back as it was written; that drive may be failing"))
@@ -163,6 +163,9 @@ impl Writer for FolderWriter<'_> {
     }
 
     fn recycle(&mut self, path: &[u8], file: &FileItem) -> io::Result<()> {
+        if let Some(staging) = self.staging {
+            staging.verified.lock().remove(&file.hash);
+        }
         file::rename(self.at(path)?, self.staged(file)?)
     }
 

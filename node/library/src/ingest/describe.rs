@@ -17,15 +17,20 @@ use crate::media::examiner;
 use crate::naming::of_camera;
 use crate::spelling;
 
+/// More children than this would gain nothing on any card reader.
+const MAX_EXAMINERS: usize = 16;
+
 pub struct Description {
     pub details: Details,
-    pub thumbnail: Option<Vec<u8>>,
     pub structure: Structure,
 }
 
 /// Blocks.
 pub struct Describer {
     examiner: Examiner,
+    /// Children that are done with their thumbnails.
+    idle: Vec<Examiner>,
+    cores: usize,
     options: Options,
     /// What each named path is called.
     cards: Vec<String>,
@@ -34,17 +39,21 @@ pub struct Describer {
     /// Name and serial number of each camera met.
     cameras: BTreeSet<(String, String)>,
     is_examining: bool,
+    wants_thumbnail: bool,
 }
 
 impl Describer {
     pub fn new(options: &Options, paths: &[PathBuf]) -> Self {
         Self {
             examiner: examiner(),
+            idle: Vec::new(),
+            cores: std::thread::available_parallelism().map_or(1, usize::from),
             options: options.clone(),
             cards: paths.iter().map(|path| label(path)).collect(),
             marks: Vec::new(),
             cameras: BTreeSet::new(),
             is_examining: false,
+            wants_thumbnail: false,
         }
     }
 
@@ -62,14 +71,41 @@ impl Describer {
         let is_media = safelight_media::is_media(first);
         self.is_examining =
             is_media || safelight_media::is_sidecar(first) || safelight_media::declares_length(first);
+        self.wants_thumbnail = is_media && want == Want::FactsAndThumbnail;
         if self.is_examining {
+            if let Some(idle) = self.idle.pop_if(|_| !self.examiner.is_running()) {
+                self.examiner = idle;
+            }
             self.examiner.begin(path, want);
         }
         is_media
     }
 
     fn examined(&mut self) -> Examined {
-        if std::mem::take(&mut self.is_examining) { self.examiner.finish() } else { Examined::default() }
+        if !std::mem::take(&mut self.is_examining) {
+            Examined::default()
+        } else if self.wants_thumbnail {
+            self.examiner.facts()
+        } else {
+            self.examiner.finish()
+        }
+    }
+
+    /// After [`Self::finish`], the child that is still making the file's thumbnail. The next file gets another.
+    pub fn take_thumbnail_job(&mut self) -> Option<Examiner> {
+        std::mem::take(&mut self.wants_thumbnail).then(|| std::mem::replace(&mut self.examiner, examiner()))
+    }
+
+    /// Takes back a child that is done with its thumbnail.
+    pub fn reuse(&mut self, examiner: Examiner) {
+        if examiner.is_running() {
+            self.idle.push(examiner);
+        }
+    }
+
+    /// The number of thumbnails that may be made side by side.
+    pub fn max_thumbnails(&self) -> usize {
+        self.cores.clamp(2, MAX_EXAMINERS)
     }
 
     /// Ends the examination of a file that needs no new entry.
@@ -112,7 +148,7 @@ impl Describer {
             shift_seconds: of_camera(&self.options.clocks, &details).copied().unwrap_or(0),
         });
         self.cameras.insert((details.camera.clone(), details.serial.clone()));
-        Description { details, thumbnail: found.thumbnail, structure }
+        Description { details, structure }
     }
 
     /// A sentence for each clock that was to be corrected, and that no new photo came from.

@@ -4,7 +4,7 @@ use safelight_common::notice::public;
 use safelight_common::{Content, Notice, notice};
 use safelight_core::files::{Mismatch, Rank, is_litter};
 use safelight_media::Want;
-use safelight_proto::catalog::{Details, Entry, Extent};
+use safelight_proto::catalog::{Details, Entry};
 use safelight_proto::id::Hash;
 use safelight_proto::limit::THUMBNAIL_BYTES;
 
@@ -13,16 +13,13 @@ use super::damage::{Damage, Signs};
 use super::describe::Description;
 use super::document::TakenDoc;
 use super::known::Listed;
-use super::reading::{Hashers, Head, ReadError, Reading};
+use super::reading::{Head, ReadError, Reading};
 use super::rolls::StopReason;
 use super::survey::Source;
 use super::suspects::{Suspect, Suspicion, reading_id};
 use super::versions::Recipe;
 use super::worker::Worker;
 use crate::listing::kind::Kind;
-
-/// A file up to this length stays in the page cache until its thumbnail is made.
-const CACHED_BYTES: u64 = 256 << 20;
 
 /// A file that changes while it is read is read this often.
 const TRIES: u32 = 3;
@@ -152,7 +149,7 @@ impl Worker {
             }
             Listed::Elsewhere if self.batch.may_refer(&known.extents) => {
                 self.describer.begin(&source.path, first, Want::Facts);
-                let Description { details: described, structure: found, .. } = self.describer.finish(source);
+                let Description { details: described, structure: found } = self.describer.finish(source);
                 let details = Details {
                     sums: file.details.sums,
                     flaws: file.details.flaws.or_cut_short(described.flaws),
@@ -165,7 +162,7 @@ impl Worker {
                 if let Some(roll) = roll.filter(|_| Kind::of(source.name_bytes()).is_frame()) {
                     self.batch.tally.from_elsewhere.insert(roll, Content::of(&file));
                 }
-                self.copier.copy(&source.path, hash);
+                self.copier.copy(&source.path, file.bytes, hash);
                 self.add(Entry { extents: known.extents, details, ..file.clone() }, source);
             }
             Listed::Elsewhere => {
@@ -201,18 +198,22 @@ impl Worker {
         }
         let new = recipe.as_ref().map_or(len, Recipe::new_bytes);
         let want = if is_litter(source.name_bytes()) { Want::Facts } else { Want::FactsAndThumbnail };
+        self.collect_thumbnails(self.describer.max_thumbnails() - 1)?;
         let is_photo = self.describer.begin(&source.path, first, want);
         self.has_met_photos |= is_photo;
         if len > 0 {
             self.make_room(if is_photo { new + THUMBNAIL_BYTES } else { new }, len - new)?;
         }
-        self.copier.begin();
+        self.copier.begin(len);
         let extents = match &recipe {
             Some(recipe) => self.write_by(recipe, reading, &mut hasher, first)?,
             None => self.write(reading, &mut hasher, first)?,
         };
-        let Description { mut details, thumbnail, structure } = self.describer.finish(source);
-        reading.let_go();
+        let Description { mut details, structure } = self.describer.finish(source);
+        let thumbnail = self.describer.take_thumbnail_job();
+        if thumbnail.is_none() {
+            reading.let_go();
+        }
         reading.unchanged()?;
         let digest = hasher.finish();
         let damage = digest.signs.damage(source.name_bytes(), &structure);
@@ -227,8 +228,8 @@ impl Worker {
             checked?;
         }
         self.copier.end(file.hash);
-        if let (Some(jpeg), Some(stream)) = (thumbnail, &mut self.batch.stream) {
-            self.batch.thumbnails.add(file.hash, jpeg, stream)?;
+        if let Some(examiner) = thumbnail {
+            self.batch.thumbnails.expect(file.hash, examiner, reading.clone());
         }
         self.inspect(source, &file, damage)?;
         self.count(source, &file);
@@ -240,45 +241,6 @@ impl Worker {
             self.commit()?;
         }
         Ok(())
-    }
-
-    /// Writes the `first` bytes of a file, which are hashed already, and reads and writes the rest. Gives where they lie.
-    fn write(
-        &mut self,
-        reading: &mut Reading,
-        hasher: &mut Hashers,
-        first: &[u8],
-    ) -> Result<Vec<Extent>, Trouble> {
-        let mut extents: Vec<Extent> = Vec::new();
-        let (len, mut done, mut waiting) = (reading.len(), 0, first);
-        while done < len {
-            self.check_cancelled()?;
-            if self.batch.stream.as_ref().is_none_or(|stream| stream.room() == 0) {
-                self.next_roll(&mut extents, len - done)?;
-            }
-            let Some(stream) = &mut self.batch.stream else { continue };
-            let offset = stream.position();
-            let buffer = stream.buffer();
-            let filled = if waiting.is_empty() {
-                let filled = reading.read(buffer)?;
-                hasher.update(&buffer[..filled]);
-                if len > CACHED_BYTES {
-                    reading.let_go();
-                }
-                filled
-            } else {
-                let filled = waiting.len().min(buffer.len());
-                buffer[..filled].copy_from_slice(&waiting[..filled]);
-                waiting = &waiting[filled..];
-                filled
-            };
-            self.copier.write(&buffer[..filled]);
-            stream.advance(filled)?;
-            done += filled as u64;
-            append(&mut extents, offset, filled as u64);
-            self.report(done);
-        }
-        Ok(extents)
     }
 
     /// Notes whether the reading of a photo, film or sidecar is suspect.
@@ -345,13 +307,5 @@ impl Worker {
             .known(source, self.describer.mark(source), hash)
             .into_iter()
             .for_each(|known| self.batch.tell_of(known));
-    }
-}
-
-/// Notes bytes that were written as they are into the roll in work.
-pub(super) fn append(extents: &mut Vec<Extent>, offset: u64, len: u64) {
-    match extents.last_mut().filter(|last| last.roll.is_none() && last.inflated.is_none()) {
-        Some(last) => last.len += len,
-        None => extents.push(Extent::plain(None, offset, len)),
     }
 }

@@ -1,9 +1,12 @@
 //! Taking files in: read once, sealed, coded, written, fsynced and read back; only then "stored".
 //!
 //! ```text
-//! survey ─▶ worker ─▶ file ────▶ known? ─▶ stream (seal, code) ─▶ drafts on this node's volumes ─▶ settle
-//!              │                    └─▶ an entry that refers to another roll's bytes
-//!              └─ place: which code, which volume for each shard, where it is staged
+//! survey ─▶ worker ─▶ file ─▶ known? ─▶ an entry that refers to another roll's bytes
+//!              │                └─▶ chunks ─┬─▶ hasher
+//!              │                            ├─▶ working copy ─▶ its read-back
+//!              │                            └─▶ stream: sealer ─▶ coders ─▶ drafts ─▶ their read-back ─▶ settle
+//!              ├─ place: which code, which volume for each shard, where it is staged
+//!              └─ thumbnails: one child process for each core
 //! ```
 //!
 //! What is stored together is a *batch*: mostly one roll; for a file larger than a roll, all rolls that carry it. The
@@ -30,6 +33,7 @@ mod batch;
 mod beside;
 pub mod card;
 pub mod card_jobs;
+mod chunks;
 pub(crate) mod damage;
 mod describe;
 pub mod document;

@@ -8,6 +8,7 @@ use std::fs::{File, Metadata};
 use std::hash::Hasher;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use safelight_platform::fs::access::explain_unreadable;
@@ -119,11 +120,12 @@ impl Head {
 
 /// Called between two reads of a file, with its path and the bytes read: here tests change files.
 #[cfg(test)]
-pub type BetweenReads = std::sync::Arc<dyn Fn(&Path, u64) + Send + Sync>;
+pub type BetweenReads = Arc<dyn Fn(&Path, u64) + Send + Sync>;
 
 /// An open file.
+#[derive(Clone)]
 pub struct Reading {
-    file: File,
+    file: Arc<File>,
     path: PathBuf,
     /// Bytes, as the file system tells.
     told: u64,
@@ -152,7 +154,7 @@ impl Reading {
             told: meta.len(),
             len: meta.len(),
             modified: meta.modified().ok(),
-            file,
+            file: Arc::new(file),
             at: 0,
             let_go: 0,
             #[cfg(test)]
@@ -371,7 +373,7 @@ mod tests {
             (Reading::open(photo.path(), || false).unwrap(), blake3::hash(b"photo").into());
         reading.check_again(hash, || false).unwrap();
         // Linux refuses to drop the cache of a pipe.
-        reading.file = OwnedFd::from(io::pipe().unwrap().0).into();
+        reading.file = Arc::new(OwnedFd::from(io::pipe().unwrap().0).into());
         assert!(matches!(reading.check_again(hash, || false), Err(ReadError::Cached)));
     }
 }

@@ -45,12 +45,17 @@ impl Worker {
     /// A stream that takes a file of `len` bytes whole if any roll does; else one that begins with it. The file has `shared` bytes more,
     /// which lie in other rolls.
     pub(super) fn make_room(&mut self, len: u64, shared: u64) -> Result<(), StopReason> {
-        if self
-            .batch
-            .stream
-            .as_ref()
-            .is_some_and(|stream| stream.room() >= len + self.batch.thumbnails.waiting_bytes)
-        {
+        let fits = |batch: &Batch| {
+            batch
+                .stream
+                .as_ref()
+                .is_some_and(|stream| stream.room() >= len + batch.thumbnails.reserved_bytes())
+        };
+        if !fits(&self.batch) {
+            // Thumbnails are mostly smaller than the room that is reserved for them.
+            self.collect_thumbnails(0)?;
+        }
+        if fits(&self.batch) {
             return Ok(());
         }
         let spans = len > self.settings.roll_bytes && !self.batch.entries.is_empty();
@@ -116,6 +121,7 @@ impl Worker {
             self.batch.stream =
                 Some(Stream::start(&self.library.engine, &self.shoot, placement, &mut self.random)?);
         }
+        self.collect_thumbnails(0)?;
         let Some(mut stream) = self.batch.stream.take() else { return Ok(()) };
         self.batch.thumbnails.write(&mut stream)?;
         let catalog = self.catalog()?;

@@ -2,16 +2,17 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use rand_chacha::ChaCha20Rng;
 use safelight_common::{Failure, NodeError, notice};
-use safelight_core::code::{FinishedShard, RollEnd};
+use safelight_core::code::FinishedShard;
 use safelight_core::event::{Event, Shard};
-use safelight_core::ingest::{CodingPlan, FinishError, NewRoll, RollCoder, RollSealer, SealedRoll};
+use safelight_core::ingest::{CodingPlan, NewRoll, SealedRoll};
 use safelight_core::seal::FreshKey;
 use safelight_engine::Engine;
 use safelight_engine::driver::Unsettled;
 use safelight_engine::writer::{
-    Draft, Drafts, DurableShard, Ended, VolumeFault, Writer, make_durable, remove_shards,
+    Coded, Draft, Drafts, DurableShard, Pipeline, PipelineError, VolumeFault, make_durable, remove_shards,
 };
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::{CodingId, Hash, RollId, VolumeId};
@@ -22,6 +23,9 @@ use tokio::runtime::Handle;
 use super::error::IngestError;
 use super::place::Placement;
 use super::{Shoot, random_array};
+
+/// Shorter writes are gathered up to this length, so that the sealer is not woken for each small file.
+const GATHERED_BYTES: usize = 512 << 10;
 
 /// Why a roll cannot go on.
 #[derive(Debug)]
@@ -41,13 +45,24 @@ impl From<Fault> for Failure {
     }
 }
 
+impl From<PipelineError> for Fault {
+    fn from(error: PipelineError) -> Self {
+        match error {
+            PipelineError::Volume(fault) => Self::Volume(fault),
+            PipelineError::System(error) => Self::Stop(no_thread(error)),
+            PipelineError::Roll(reason) => Self::Stop(broke_off(reason)),
+        }
+    }
+}
+
 /// A roll that is being written. Dropping it leaves nothing behind.
 pub struct Stream {
     plan: CodingPlan,
     placement: Placement,
-    sealer: RollSealer,
-    /// None once a volume failed.
-    writer: Option<Writer>,
+    pipeline: Pipeline,
+    position: u64,
+    /// The last bytes, which the pipeline does not have yet.
+    gathered: Vec<u8>,
 }
 
 impl Stream {
@@ -71,20 +86,15 @@ impl Stream {
             unit: placement.unit,
             indices: (0u8..).take(placement.layout.len()).collect(),
         };
-        let coder = RollCoder::new(&plan).map_err(|error| Fault::Stop(broke_off(error)))?;
         let mut drafts = Drafts::new();
-        for ((index, header), volume) in coder.headers().zip(&placement.staged) {
+        for (index, volume) in (0u8..).zip(&placement.staged) {
             let Some(volume) = volume else { continue };
             let fault = |error| Fault::Volume(VolumeFault { volume: volume.id(), error });
             let draft = volume.draft(placement.shard_bytes).map_err(fault)?;
-            let mut draft = Draft { volume: Arc::clone(volume), draft };
-            draft.write(&header).map_err(Fault::Volume)?;
-            drafts.insert(index, draft);
+            drafts.insert(index, Draft { volume: Arc::clone(volume), draft });
         }
-        let sealer = RollSealer::new(roll, plan.stripe_len());
-        let writer = Writer::start(coder, drafts)
-            .map_err(|error| Fault::Stop(Failure::caused(error, |reason| NodeError::System { reason })))?;
-        Ok(Self { plan, placement, sealer, writer: Some(writer) })
+        let pipeline = Pipeline::start(roll, &plan, drafts)?;
+        Ok(Self { plan, placement, pipeline, position: 0, gathered: Vec::new() })
     }
 
     pub fn roll(&self) -> RollId {
@@ -93,7 +103,7 @@ impl Stream {
 
     /// Where the next byte stands.
     pub fn position(&self) -> u64 {
-        self.sealer.position()
+        self.position
     }
 
     /// Bytes of files that it still takes.
@@ -106,57 +116,43 @@ impl Stream {
         self.placement.size.catalog
     }
 
-    /// Where the next bytes go. Empty when the roll is full.
-    pub fn buffer(&mut self) -> &mut [u8] {
-        let room = usize::try_from(self.room()).unwrap_or(usize::MAX);
-        let buffer = self.sealer.buffer();
-        let most = buffer.len().min(room);
-        &mut buffer[..most]
+    /// Adds bytes that it has room for. After an error the stream is of no more use.
+    pub fn write(&mut self, bytes: &[u8]) -> Result<(), Fault> {
+        self.take_room(bytes.len())?;
+        self.gathered.extend_from_slice(bytes);
+        if self.gathered.len() < GATHERED_BYTES { Ok(()) } else { self.send_gathered() }
     }
 
-    /// Takes the first bytes of [`Self::buffer`]. After an error the stream is of no more use.
-    pub fn advance(&mut self, filled: usize) -> Result<(), Fault> {
-        let writer = &mut self.writer;
-        let mut sink = |batch| writer.as_mut().ok_or(Ended)?.send(batch);
-        match self.sealer.advance(filled, &mut sink) {
-            Ok(()) => Ok(()),
-            Err(Ended) => Err(why_ended(self.writer.take())),
+    /// The same without a copy.
+    pub fn write_shared(&mut self, bytes: Bytes) -> Result<(), Fault> {
+        if bytes.len() < GATHERED_BYTES {
+            return self.write(&bytes);
         }
+        self.take_room(bytes.len())?;
+        self.send_gathered()?;
+        Ok(self.pipeline.send(bytes)?)
     }
 
-    /// Adds bytes that it has room for.
-    pub fn write(&mut self, mut bytes: &[u8]) -> Result<(), Fault> {
-        while !bytes.is_empty() {
-            let buffer = self.buffer();
-            let filled = bytes.len().min(buffer.len());
-            if filled == 0 {
-                return Err(Fault::Stop(broke_off("it is longer than was foreseen")));
-            }
-            buffer[..filled].copy_from_slice(&bytes[..filled]);
-            self.advance(filled)?;
-            bytes = &bytes[filled..];
+    fn take_room(&mut self, bytes: usize) -> Result<(), Fault> {
+        if bytes as u64 > self.room() {
+            return Err(Fault::Stop(broke_off("it is longer than was foreseen")));
+        }
+        self.position += bytes as u64;
+        Ok(())
+    }
+
+    fn send_gathered(&mut self) -> Result<(), Fault> {
+        if !self.gathered.is_empty() {
+            self.pipeline.send(std::mem::take(&mut self.gathered).into())?;
         }
         Ok(())
     }
 
     /// Seals the catalog, and makes every shard durable.
-    pub fn finish(self, shoot: &Shoot, catalog: &Catalog, runtime: &Handle) -> Result<Written, Fault> {
-        let Self { plan, placement, sealer, mut writer } = self;
-        let sealed = sealer.finish(catalog, &mut |batch| writer.as_mut().ok_or(Ended)?.send(batch));
-        let sealed = match sealed {
-            Ok(sealed) => sealed,
-            Err(FinishError::Sink(Ended)) => return Err(why_ended(writer)),
-            Err(other) => {
-                return Err(Fault::Stop(broke_off(other)));
-            }
-        };
-        let Some(writer) = writer else { return Err(why_ended(None)) };
-        let (coder, mut drafts) = writer.end().map_err(Fault::Volume)?;
-        let shards = coder.finish(&RollEnd { shape: sealed.shape, sealed_hash: sealed.sealed_hash });
-        for shard in &shards {
-            let Some(draft) = drafts.get_mut(&shard.id.index) else { continue };
-            draft.write(&shard.trailer).map_err(Fault::Volume)?;
-        }
+    pub fn finish(mut self, shoot: &Shoot, catalog: &Catalog, runtime: &Handle) -> Result<Written, Fault> {
+        self.send_gathered()?;
+        let Self { plan, placement, pipeline, .. } = self;
+        let Coded { sealed, shards, drafts } = pipeline.finish(catalog)?;
         let kept = runtime.block_on(make_durable(drafts, &shards, &plan)).map_err(Fault::Volume)?;
         Ok(Written::new(shoot, catalog, &plan, &placement, sealed, &shards, kept))
     }
@@ -166,11 +162,8 @@ fn broke_off(reason: impl std::fmt::Display) -> Failure {
     NodeError::broke_off("writing photos to the drives", reason).into()
 }
 
-fn why_ended(writer: Option<Writer>) -> Fault {
-    match writer.map(Writer::end) {
-        Some(Err(fault)) => Fault::Volume(fault),
-        _ => Fault::Stop(broke_off("it went on after it had failed")),
-    }
+pub(super) fn no_thread(error: std::io::Error) -> Failure {
+    Failure::caused(error, |reason| NodeError::System { reason })
 }
 
 /// A roll whose shards are durable, and which nobody has been told of.

@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use safelight_common::Failure;
 use safelight_core::files::{MIN_SHARING_BYTES, Stored, is_film, is_raw, split};
 use safelight_core::frame;
@@ -150,7 +151,7 @@ impl Worker {
                 first = &first[hashed.len()..];
                 reading.fill(unread)?;
                 hasher.update(unread);
-                self.copier.write(&buffer);
+                self.copier.write(|| Bytes::copy_from_slice(&buffer));
                 (left, done) = (left - buffer.len() as u64, done + buffer.len() as u64);
                 self.report(done);
             }
@@ -168,9 +169,9 @@ impl Worker {
     /// Writes the first bytes of the `rest` of what is new in a file.
     fn write_new(
         &mut self,
-        mut bytes: &[u8],
+        bytes: &[u8],
         compresses: bool,
-        mut rest: u64,
+        rest: u64,
         extents: &mut Vec<Extent>,
     ) -> Result<(), Trouble> {
         let pays = || {
@@ -185,16 +186,6 @@ impl Worker {
             extents.push(Extent { inflated, ..Extent::plain(None, stream.position(), frame.len() as u64) });
             return Ok(stream.write(&frame)?);
         }
-        while !bytes.is_empty() {
-            let Some(stream) = self.batch.stream.as_mut().filter(|stream| stream.room() > 0) else {
-                self.next_roll(extents, rest)?;
-                continue;
-            };
-            let len = stream.room().min(bytes.len() as u64);
-            super::file::append(extents, stream.position(), len);
-            stream.write(&bytes[..len as usize])?;
-            (bytes, rest) = (&bytes[len as usize..], rest - len);
-        }
-        Ok(())
+        self.write_plain(Bytes::copy_from_slice(bytes), rest, extents)
     }
 }

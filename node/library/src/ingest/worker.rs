@@ -1,4 +1,4 @@
-//! The one thread of an ingest: takes file after file, and decides where rolls begin and end.
+//! The thread of an ingest that reads the card: takes file after file, and decides where rolls begin and end.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::path::PathBuf;
@@ -25,7 +25,8 @@ use super::rolls::StopReason;
 use super::survey::{Found, Source, Totals, sources_except, totals};
 use super::suspects;
 use super::{Ingest, Settings, Shoot, gaps};
-use crate::checkout::staging::{Copier, Staging};
+use crate::checkout::copier::Copier;
+use crate::checkout::staging::Staging;
 use crate::context::Library;
 use crate::lookup::custody::Custody;
 use crate::tally::Fate;

@@ -38,7 +38,7 @@ impl FolderId {
         Self(std::array::from_fn(|at| hash.0[at]))
     }
 
-    fn row(self, key: &[u8]) -> Vec<u8> {
+    pub(super) fn row(self, key: &[u8]) -> Vec<u8> {
         [&self.0, key].concat()
     }
 }

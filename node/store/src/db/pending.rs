@@ -1,14 +1,20 @@
-//! Samples of the files that wait to be stored in each folder. They show after a restart which of that work has left.
+//! The state of each folder's pending files that has to outlast a restart: samples, which show the work that has left meanwhile, and
+//! the files that were stored but not recorded yet.
 
 use redb::TableDefinition;
+use safelight_folders::tree::Tree;
 use serde::{Deserialize, Serialize};
 
 use super::backlog::Sample;
 use super::folders::FolderId;
+use super::journal::item;
 use super::{Result, Store, StoreError, optional};
 
 /// A list of [`PendingFile`]s as JSON, by the folder's id. It is long during a first backup, so it is kept apart from the folder's state.
 const PENDING: TableDefinition<&[u8], &str> = TableDefinition::new("pending work");
+
+/// Items, by the folder's id followed by their path.
+const UNRECORDED: TableDefinition<&[u8], &[u8]> = TableDefinition::new("stored and not recorded");
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PendingFile {
@@ -30,7 +36,37 @@ impl Store {
         Ok(files)
     }
 
-    /// Replaces the list, durably.
+    /// The new files that an unfinished round has stored, as they would be recorded.
+    pub fn unrecorded_files(&self, id: FolderId) -> Result<Tree> {
+        self.db.read(|read| {
+            let mut files = Tree::new();
+            let Some(table) = optional(read, UNRECORDED)? else { return Ok(files) };
+            for row in table.range(&id.0[..]..)? {
+                let (key, value) = row?;
+                let Some(path) = key.value().strip_prefix(&id.0) else { break };
+                files.extend(item(value.value())?.map(|item| (path.to_vec(), item)));
+            }
+            Ok(files)
+        })
+    }
+
+    pub fn add_unrecorded_files(&self, id: FolderId, files: &Tree) -> Result<()> {
+        self.db.write(|write| {
+            let mut table = write.open_table(UNRECORDED)?;
+            for (path, item) in files {
+                table.insert(&id.row(path)[..], &item.encode()[..])?;
+            }
+            Ok(())
+        })
+    }
+
+    pub fn clear_unrecorded_files(&self, id: FolderId) -> Result<()> {
+        self.db.write(|write| {
+            Ok(write.open_table(UNRECORDED)?.retain_in(&id.0[..].., |key, _| !key.starts_with(&id.0))?)
+        })
+    }
+
+    /// Replaces the samples, durably.
     pub fn keep_pending_work(&self, id: FolderId, files: &[PendingFile]) -> Result<()> {
         let json = serde_json::json!(files).to_string();
         self.db.write(|write| {

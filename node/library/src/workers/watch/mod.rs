@@ -23,6 +23,7 @@ mod recent;
 mod remarks;
 mod renamed;
 pub mod restored;
+mod resume;
 mod round;
 mod scanning;
 mod shared_folders;

@@ -1,5 +1,6 @@
 //! Gives the files of a round their shoots and names, and stores them.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::atomic::Ordering;
 
@@ -9,11 +10,12 @@ use safelight_folders::jobs::guests::labelled_elsewhere;
 use safelight_folders::jobs::records::in_jobs;
 use safelight_folders::settling::{Likeness, Reading};
 use safelight_folders::snapshot::Snapshot;
-use safelight_folders::tree::{Edits, Path, files, is_frame, on_disk};
+use safelight_folders::tree::{Edits, Path, files, group, is_frame, on_disk};
 use safelight_platform::fs::times::Times;
 use safelight_platform::path::portable;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Item, Presence};
+use safelight_proto::limit::ROLL_BYTES;
 
 use super::round::{Round, is_unchanged};
 use super::shared_folders::drive_mark;
@@ -27,6 +29,9 @@ use crate::ingest::options::Options;
 use crate::ingest::survey::Source;
 use crate::lookup::custody::Custody;
 use crate::watches::WatchedFolder;
+
+/// A roll, less room for its thumbnails.
+const PART_BYTES: u64 = ROLL_BYTES - ROLL_BYTES / 32;
 
 /// A file on its way into a shoot.
 struct Arrival {
@@ -131,7 +136,7 @@ impl<'a> Round<'a> {
             source: self.source(path, path),
             is_guest: false,
         });
-        self.ingest(&watched.shoot, arrivals.collect(), options).await;
+        self.ingest_in_parts(&watched.shoot, arrivals.collect(), options, true).await;
         Ok(true)
     }
 
@@ -160,7 +165,11 @@ impl<'a> Round<'a> {
             arrivals.push(Arrival { path: path.clone(), source: self.source(path, &name), is_guest });
         }
         let is_accepted = self.folder.shared.is_trusted.load(Ordering::Relaxed);
-        for (shoot, (mut arrivals, options)) in by_shoot {
+        let mut shoots = Vec::from_iter(by_shoot);
+        let modified_ns = |file: &Arrival| self.scan.stat(&file.path).map(|stat| stat.modified_ns);
+        shoots.sort_by_cached_key(|(_, (arrivals, _))| Reverse(arrivals.iter().map(modified_ns).max()));
+        let count = shoots.len();
+        for (number, (shoot, (mut arrivals, options))) in shoots.into_iter().enumerate() {
             let is_new_photo = |file: &&Arrival| {
                 let is_new = !options.parents.contains_key(file.source.name_bytes())
                     && self.arrivals(next).known(&file.path).is_none();
@@ -175,12 +184,8 @@ impl<'a> Round<'a> {
             arrivals.sort_by(|a, b| a.source.name_bytes().cmp(b.source.name_bytes()));
             // One ingest has one file of a name. Another comes in the next round.
             arrivals.dedup_by(|a, b| a.source.name_bytes() == b.source.name_bytes());
-            self.ingest(
-                &shoot,
-                arrivals,
-                Options { no_working_copy: true, are_edits: true, drive_mark, ..options },
-            )
-            .await;
+            let options = Options { no_working_copy: true, are_edits: true, drive_mark, ..options };
+            self.ingest_in_parts(&shoot, arrivals, options, number + 1 == count).await;
         }
         Ok(true)
     }
@@ -217,6 +222,26 @@ impl<'a> Round<'a> {
         }
         let library = StoredShoots { engine: &self.folder.library.engine, drive: Some(self.drive) };
         Ok(Labelled { labels: arrivals.label(&around, imported, &library).await?, here: around.contents() })
+    }
+
+    /// Ingests about a roll at a time, and notes the progress after each. That is needless after the last one of a round.
+    async fn ingest_in_parts(
+        &mut self,
+        shoot: &str,
+        mut arrivals: Vec<Arrival>,
+        options: Options,
+        is_last: bool,
+    ) {
+        while !arrivals.is_empty() {
+            // A working copy numbers the photos of one ingest by their times.
+            let len = if options.no_working_copy { first_part(&arrivals) } else { arrivals.len() };
+            let part = Vec::from_iter(arrivals.drain(..len));
+            let paths = Vec::from_iter(part.iter().map(|file| file.path.clone()));
+            self.ingest(shoot, part, options.clone()).await;
+            if !(is_last && arrivals.is_empty()) {
+                self.note_progress(&paths).await;
+            }
+        }
     }
 
     /// Notes of each file that it is stored, or why it is not.
@@ -270,6 +295,20 @@ impl<'a> Round<'a> {
         });
         readings.await.into_iter().for_each(|(path, reading)| self.settling.note(&path, Some(reading)));
     }
+}
+
+/// The number of files that fill about one roll. A photo is not parted from its sidecars, nor a package from its files.
+fn first_part(arrivals: &[Arrival]) -> usize {
+    let mut bytes = 0;
+    let mut len = 0;
+    for files in arrivals.chunk_by(|one, next| group(&one.path) == group(&next.path)) {
+        bytes += files.iter().map(|file| file.source.len).sum::<u64>();
+        if bytes > PART_BYTES && len > 0 {
+            break;
+        }
+        len += files.len();
+    }
+    len
 }
 
 /// Has the next scan read the files in these folders. Without times of change, a copied job looks like one that was renamed, and

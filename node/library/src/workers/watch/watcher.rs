@@ -162,6 +162,9 @@ impl Watcher {
         self.report_inner_drives(&drive, &scan, is_whole).await?;
         self.report_departures(&drive, &scan).await?;
         self.settling.observe(&scan, self.now_ms(), timing().file_settled.as_millis() as u64);
+        if is_whole {
+            self.resume_round(&scan).await?;
+        }
         self.note_pending_photos();
         let mut due = self.settling.due(&scan);
         let scan = Arc::new(scan);
@@ -188,6 +191,9 @@ impl Watcher {
         let is_unsettled = self.settling.0.values().any(|pending| !pending.is_settled);
         self.waits = is_unsettled || next.as_ref().is_none_or(|next| !next.edits.is_empty() || has_read);
         if let Some(next) = &next {
+            if next.edits.values().flatten().any(|item| item.file().is_some()) {
+                self.forget_progress().await;
+            }
             moved_jobs::note_leaving(&self.folder, &scan, next);
             self.note_damage(next).await?;
         }

@@ -5,66 +5,21 @@
 //! system has no direct transfers (some in memory, some over a network) the same calls go through the cache. On Windows
 //! only reads go past it.
 
+mod block;
 mod writer;
 
 use std::fs::File;
 use std::io;
-use std::ops::{Deref, DerefMut, Range};
+use std::ops::Range;
 use std::path::Path;
 
 use zeroize::Zeroize;
 
+use self::block::ALIGN;
+pub use self::block::{BLOCK, Block};
 pub use self::writer::{StillInUse, Writer, wait_for};
 use super::file::{PositionedIo, until_done};
 use super::sys::{self, Uncached};
-
-/// What places, lengths and memory of a direct transfer are multiples of: no drive is known to ask for more.
-const ALIGN: usize = 4096;
-/// Bytes of one transfer.
-pub const BLOCK: usize = 1 << 20;
-
-/// Memory for one transfer.
-pub struct Block {
-    bytes: Vec<u8>,
-    start: usize,
-    len: usize,
-}
-
-impl Block {
-    /// A block of zeros.
-    pub fn zeroed() -> Self {
-        Self::for_file(BLOCK as u64)
-    }
-
-    /// One that is no longer than a file of this length needs: what is behind its end is zeroed at each read.
-    fn for_file(bytes: u64) -> Self {
-        let len = (bytes.clamp(1, BLOCK as u64) as usize).next_multiple_of(ALIGN);
-        let bytes = vec![0; len + ALIGN];
-        // The vector is never resized, so its memory stays where it is.
-        let start = bytes.as_ptr().align_offset(ALIGN).min(ALIGN);
-        Self { bytes, start, len }
-    }
-}
-
-impl Deref for Block {
-    type Target = [u8];
-
-    fn deref(&self) -> &[u8] {
-        &self.bytes[self.start..self.start + self.len]
-    }
-}
-
-impl AsRef<[u8]> for Block {
-    fn as_ref(&self) -> &[u8] {
-        self
-    }
-}
-
-impl DerefMut for Block {
-    fn deref_mut(&mut self) -> &mut [u8] {
-        &mut self.bytes[self.start..self.start + self.len]
-    }
-}
 
 /// Makes transfers of `file` go past the page cache, or through it again, and says which. Where a file system
 /// cannot do without it, they go through it as before.
@@ -146,15 +101,28 @@ impl<'a> Medium<'a> {
 /// Reads a file from front to back and hands on its pieces. What was cached of it before is dropped first, for
 /// file systems that read through the cache all the same. Returns how long it was.
 pub fn read_through(file: &File, each: impl FnMut(&[u8])) -> io::Result<u64> {
-    read_through_block(file, &mut Block::for_file(file.metadata()?.len()), each)
+    read_part(file, 0..u64::MAX, each)
 }
 
-fn read_through_block(file: &File, block: &mut Block, mut each: impl FnMut(&[u8])) -> io::Result<u64> {
+/// The same for a `part` of the file, which has to begin and end at multiples of [`BLOCK`], unless the file ends first. Returns where
+/// the reading ended.
+pub fn read_part(file: &File, part: Range<u64>, each: impl FnMut(&[u8])) -> io::Result<u64> {
+    read_with_block(file, part, &mut Block::for_file(file.metadata()?.len()), each)
+}
+
+fn read_with_block(
+    file: &File,
+    part: Range<u64>,
+    block: &mut Block,
+    mut each: impl FnMut(&[u8]),
+) -> io::Result<u64> {
     drop_cache(file)?;
-    let (mut medium, mut at) = (Medium::of(file), 0);
-    loop {
-        match medium.read_at(block, at) {
-            Ok(0) => return Ok(at),
+    let mut medium = Medium::of(file);
+    let mut at = part.start;
+    while at < part.end {
+        let most = (part.end - at).min(block.len() as u64) as usize;
+        match medium.read_at(&mut block[..most], at) {
+            Ok(0) => break,
             Ok(read) => {
                 each(&block[..read]);
                 at += read as u64;
@@ -163,13 +131,14 @@ fn read_through_block(file: &File, block: &mut Block, mut each: impl FnMut(&[u8]
             Err(error) => return Err(error),
         }
     }
+    Ok(at)
 }
 
 /// Whether the medium has exactly `secret` in the file at `path`. No copy of it stays in memory.
 pub fn has_secret(path: &Path, secret: &[u8]) -> io::Result<bool> {
     let (mut block, mut rest) = (Block::for_file(secret.len() as u64), Some(secret));
     let compare = |piece: &[u8]| rest = rest.and_then(|rest| rest.strip_prefix(piece));
-    let read = read_through_block(&File::open(path)?, &mut block, compare);
+    let read = read_with_block(&File::open(path)?, 0..u64::MAX, &mut block, compare);
     block.zeroize();
     read.map(|_| rest.is_some_and(<[u8]>::is_empty))
 }
@@ -292,7 +261,7 @@ mod tests {
 
     #[test]
     fn memory_is_aligned() {
-        let blocks: Vec<Block> = (0..8).map(|_| Block::zeroed()).collect();
+        let blocks: Vec<Block> = (0..8).map(|_| Block::take()).collect();
         for block in blocks {
             assert_eq!((block.as_ptr() as usize % ALIGN, block.len()), (0, BLOCK));
         }
@@ -341,7 +310,7 @@ mod tests {
             let path = dir.path().join("file");
             let file = File::create(&path).unwrap();
             let direct = bypass_cache(&file, true).and_then(|_| sys::needs_alignment(&file)).unwrap();
-            let mut block = Block::zeroed();
+            let mut block = Block::take();
             block.copy_from_slice(&content(BLOCK));
             write_at(&file, &block[..ALIGN + 5], BLOCK as u64).unwrap();
             assert_eq!(sys::needs_alignment(&file).unwrap(), direct);

@@ -67,7 +67,7 @@ impl Writer {
     /// A writer at the beginning of an empty file, which waits for its drive as long as that `goes_on`.
     pub fn new(file: File, goes_on: StillInUse) -> io::Result<Self> {
         bypass_cache(&file, true)?;
-        Ok(Self { file: Arc::new(file), block: Block::zeroed(), filled: 0, at: 0, behind: None, goes_on })
+        Ok(Self { file: Arc::new(file), block: Block::take(), filled: 0, at: 0, behind: None, goes_on })
     }
 
     /// Appends bytes. What goes wrong with earlier ones may be told here.
@@ -84,13 +84,19 @@ impl Writer {
         Ok(())
     }
 
+    /// The length of the file's beginning that is certainly written, though not durable. A multiple of [`BLOCK`].
+    pub fn written(&self) -> u64 {
+        // The last block that was handed over may still be on its way.
+        self.at.saturating_sub(BLOCK as u64)
+    }
+
     /// Writes what is left, and returns when bytes and length are durable. Nothing can follow.
     pub fn finish(&mut self) -> io::Result<()> {
         if let Some(behind) = &mut self.behind {
             behind.end()?;
         }
         let (file, filled, at) = (Arc::clone(&self.file), self.filled, self.at);
-        let last = std::mem::replace(&mut self.block, Block::zeroed());
+        let last = std::mem::replace(&mut self.block, Block::take());
         let finish = move || write_at(&file, &last[..filled], at).and_then(|()| sys::sync(&file));
         wait_for(&self.goes_on, finish)?
     }
@@ -130,7 +136,7 @@ impl BlockWriter {
     fn start(file: Arc<File>, goes_on: StillInUse) -> io::Result<Self> {
         let ((full, incoming), (used, empty)) = (channel(), channel());
         // The second block: one is filled while the other is written.
-        used.send(Block::zeroed()).map_err(|_| ended())?;
+        used.send(Block::take()).map_err(|_| ended())?;
         let work = move || write_blocks(&file, &incoming, used);
         let thread = std::thread::Builder::new().name("shard-write".into()).spawn(work)?;
         Ok(Self { full: Some(full), empty, thread: Some(thread), goes_on })
