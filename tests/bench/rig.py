@@ -68,6 +68,11 @@ def put(path, content):
     path.write_bytes(content)
 
 
+def client(number):
+    """The name of a job. Names must differ in their letters, since numbers do not tell jobs apart."""
+    return "Client " + "".join(chr(ord("a") + int(digit)) for digit in f"{number:04}")
+
+
 def make_card(folder, kind, size):
     """The sizes of the files that `shoot` makes there."""
     call(ROOT / "tests/bench/shoot", folder, kind, size)
@@ -136,6 +141,15 @@ def cpu_seconds(pid, with_children=False):
     """Children count once they have ended."""
     stat = Path(f"/proc/{pid}/stat").read_text().rsplit(")")[-1].split()
     return sum(map(int, stat[11 : 15 if with_children else 13])) / os.sysconf("SC_CLK_TCK")
+
+
+def until_quiet(node, seconds):
+    """Waits until the node uses under 3 % of a core for so long. Returns its CPU seconds before that."""
+    while True:
+        before = cpu_seconds(node.process.pid)
+        time.sleep(seconds)
+        if cpu_seconds(node.process.pid) - before < 0.03 * seconds:
+            return before
 
 
 def commands_cpu_seconds():

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use aho_corasick::{AhoCorasick, BuildError, MatchKind};
 use safelight_common::notice::REDACTED;
 use safelight_common::units::rfc3339;
 use safelight_common::{Failure, NodeError, Notice, Outcome, Reporter, telemetry, wall_millis};
@@ -60,7 +61,7 @@ impl Action for SupportBundle {
             log: telemetry::recent(),
             ..BundleDoc::empty()
         };
-        bundle.hide(&names);
+        bundle.hide(&names).map_err(|error| NodeError::broke_off("making the bundle", error))?;
         Ok(Outcome::done(bundle))
     }
 }
@@ -101,13 +102,13 @@ impl BundleDoc {
         }
     }
 
-    fn hide(&mut self, names: &[String]) {
+    fn hide(&mut self, names: &[String]) -> Result<(), BuildError> {
+        let names = names.iter().map(|name| name.trim()).filter(|name| !name.is_empty());
         // A name within another would leave the rest of that one behind.
-        let mut names: Vec<&str> =
-            names.iter().map(|name| name.trim()).filter(|name| !name.is_empty()).collect();
-        names.sort_by_key(|name| std::cmp::Reverse(name.len()));
+        let names = AhoCorasick::builder().match_kind(MatchKind::LeftmostLongest).build(names)?;
         hide(&mut self.status, &names);
         self.log.iter_mut().for_each(|line| *line = hidden(line, &names));
+        Ok(())
     }
 }
 
@@ -137,7 +138,7 @@ fn without_names(mut status: StatusDoc) -> Result<Value, serde_json::Error> {
 }
 
 /// Takes names out of every text below a value. Keys are ours.
-fn hide(value: &mut Value, names: &[&str]) {
+fn hide(value: &mut Value, names: &AhoCorasick) {
     match value {
         Value::String(text) => *text = hidden(text, names),
         Value::Array(values) => values.iter_mut().for_each(|value| hide(value, names)),
@@ -146,8 +147,13 @@ fn hide(value: &mut Value, names: &[&str]) {
     }
 }
 
-fn hidden(text: &str, names: &[&str]) -> String {
-    names.iter().fold(text.to_owned(), |text, name| text.replace(name, HIDDEN))
+fn hidden(text: &str, names: &AhoCorasick) -> String {
+    let mut hidden = String::new();
+    names.replace_all_with(text, &mut hidden, |_, _, hidden| {
+        hidden.push_str(HIDDEN);
+        true
+    });
+    hidden
 }
 
 #[cfg(test)]
@@ -161,7 +167,7 @@ mod tests {
             log: vec!["Smith: full".into()],
             ..BundleDoc::empty()
         };
-        bundle.hide(&["Smith".into(), "Smith wedding".into(), " ".into()]);
+        bundle.hide(&["Smith".into(), "Smith wedding".into(), " ".into()]).unwrap();
         assert_eq!(
             bundle.status,
             json!({"warnings": ["[a shoot] and [a shoot] wait"], "volumes": [{"path": "/mnt/[a shoot]"}], "n": 1})

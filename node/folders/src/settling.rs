@@ -171,3 +171,34 @@ fn mark(scan: &Scan, path: &[u8]) -> u64 {
     }
     hasher.finish()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The first round of files that are given by path, gigabytes and date.
+    fn first_round(files: &[(&str, u64, i64)]) -> Vec<String> {
+        let mut scan = Scan::default();
+        for &(path, gigabytes, modified_ns) in files {
+            let stat = Stat { bytes: gigabytes << 30, modified_ns, ..Stat::default() };
+            scan.found.insert(path.into(), Found::File(stat));
+            scan.changed.insert(path.into());
+        }
+        let mut settling = Settling::default();
+        settling.observe(&scan, 0, 0);
+        settling.due(&scan).iter().map(|path| path.escape_ascii().to_string()).collect()
+    }
+
+    #[test]
+    fn a_round_takes_the_newest_folders_first_and_ends_after_its_bytes_with_a_sidecar() {
+        let files = [
+            ("2019/Old/1.MOV", 9, 1),
+            ("2020/Edited/1.MOV", 9, 2),
+            ("2020/Edited/1.xmp", 0, 8),
+            ("2020/Edited/2.MOV", 9, 2),
+            ("2026/Smith/1.MOV", 9, 9),
+        ];
+        assert_eq!(first_round(&files), ["2020/Edited/1.MOV", "2020/Edited/1.xmp", "2026/Smith/1.MOV"]);
+        assert_eq!(first_round(&files[..1]), ["2019/Old/1.MOV"]);
+    }
+}

@@ -1,6 +1,7 @@
 //! A file is not safe before the record of where it lies is.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use safelight_common::{Failure, Reporter};
@@ -9,8 +10,8 @@ use safelight_core::place::Verdict;
 use safelight_core::safety::find_pages;
 use safelight_engine::Engine;
 use safelight_proto::id::RollId;
-use safelight_store::Store;
 
+use crate::checkout::folder::Folder;
 use crate::context::Library;
 use crate::store::with_store;
 
@@ -38,10 +39,28 @@ pub fn are_spreading(node: &Node, chosen: impl Fn(&RollId) -> bool) -> bool {
     find_pages(node, chosen).is_some_and(|found| found.judgement.verdict == Verdict::CatchingUp)
 }
 
+/// Whether changes of this computer's folders are due to be written.
+pub async fn has_unwritten(library: &Arc<Library>) -> Result<bool, Failure> {
+    let shared = Arc::clone(library);
+    with_store(&library.engine, move |store| {
+        if !store.has_unpublished()? {
+            return Ok(false);
+        }
+        for state in store.folders()? {
+            let folder = Folder::at(&shared, state.path.as_path());
+            if !folder.is_snapshot_deferred() && store.has_unpublished_in(folder.id)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    })
+    .await
+}
+
 /// Whether changes of this computer's folders are not written yet, or on their way to other places.
-async fn are_under_way(library: &Library) -> Result<bool, Failure> {
+async fn are_under_way(library: &Arc<Library>) -> Result<bool, Failure> {
     let engine = &library.engine;
-    if with_store(engine, Store::has_unpublished).await? {
+    if has_unwritten(library).await? {
         return Ok(true);
     }
     let pages = recent_pages(engine).await?;
@@ -50,16 +69,15 @@ async fn are_under_way(library: &Library) -> Result<bool, Failure> {
 }
 
 /// Waits until the journal has what was recorded, or cannot take it.
-pub async fn written(library: &Library) {
+pub async fn written(library: &Arc<Library>) {
     let end = Instant::now() + PATIENCE;
-    while may_come(library, end) && with_store(&library.engine, Store::has_unpublished).await.unwrap_or(false)
-    {
+    while may_come(library, end) && has_unwritten(library).await.unwrap_or(false) {
         tokio::time::sleep(GLANCE).await;
     }
 }
 
 /// Waits until other places have it, too.
-pub async fn spread(library: &Library, reporter: &Reporter) -> Result<(), Failure> {
+pub async fn spread(library: &Arc<Library>, reporter: &Reporter) -> Result<(), Failure> {
     let end = Instant::now() + PATIENCE;
     while may_come(library, end) && !reporter.is_cancelled() && are_under_way(library).await? {
         tokio::time::sleep(4 * GLANCE).await;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -249,6 +249,12 @@ pub struct Shared {
     pub(crate) touched: Mutex<BTreeSet<Vec<u8>>>,
     /// With the state that it was first counted in. Held while the records change.
     pub(crate) census: Mutex<Option<(Arc<Census>, FolderState)>>,
+    /// The number of restores that are filling the folder.
+    pub(crate) restores: AtomicUsize,
+    /// Counts the changes of its records other than by such a restore.
+    pub(crate) urgent_changes: AtomicU64,
+    /// That count when the last snapshot was begun.
+    pub(crate) published_changes: AtomicU64,
     /// Counts the changes of its records.
     pub(crate) revision: AtomicU64,
     /// Photos have come, changed or left, and are not recorded yet.

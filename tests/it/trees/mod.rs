@@ -11,6 +11,7 @@ use crate::support::{Cluster, fs};
 mod catalogs;
 mod changes;
 mod drives;
+mod first_backup;
 #[cfg(target_os = "linux")]
 mod identity;
 mod jobs;

@@ -112,8 +112,12 @@ pub async fn search(app: &App, words: &str) -> Result<Vec<Hit>, Failure> {
     let ((all, studios), mut hits) = (folders::all(&app.engine).await?, Vec::new());
     let (own, mut seen) = (WatchSettings::protected(&app.engine.store), BTreeSet::new());
     for at in FolderChoice::default().among(&all, &studios).unwrap_or_default() {
-        let (tree, words, is_own) =
-            (at.tree(&app.engine).await?, words.to_owned(), studios.own.contains(&at.history.studio));
+        let sought = words.to_owned();
+        // A name can have all the words only if its whole path has them.
+        let may_match = move |key: &[u8]| has_all_words(path_of(key), &sought);
+        let tree = at.part_of_tree(&app.engine, may_match).await?;
+        let words = words.to_owned();
+        let is_own = studios.own.contains(&at.history.studio);
         let is_here = is_own && own.contains(&at.path().into());
         for (path, (is_folder, is_gone)) in blocking(move || matches(&tree, &words)).await {
             if !is_own || seen.insert((at.path(), path.clone())) {
@@ -138,12 +142,16 @@ fn matches(tree: &Tree, words: &str) -> BTreeMap<String, (bool, bool)> {
     for (key, file) in files(tree) {
         let path = package(path_of(key)).unwrap_or(path_of(key));
         for part in ancestors(path).chain([path]) {
-            let name = String::from_utf8_lossy(last_name(part));
-            if words.split_whitespace().all(|word| contains_loosely(&name, word)) {
+            if has_all_words(last_name(part), words) {
                 found.entry(String::from_utf8_lossy(part).into_owned()).or_insert((part != path, true)).1 &=
                     file.presence != Presence::There;
             }
         }
     }
     found
+}
+
+fn has_all_words(text: &[u8], words: &str) -> bool {
+    let text = String::from_utf8_lossy(text);
+    words.split_whitespace().all(|word| contains_loosely(&text, word))
 }

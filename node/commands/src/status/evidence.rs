@@ -9,9 +9,7 @@ use safelight_library::folders::alarm::Alarm;
 use safelight_library::journal::mending;
 use safelight_library::moments;
 use safelight_library::originals::evidence::Folders;
-use safelight_library::store::with_store;
 use safelight_library::workers::restored;
-use safelight_store::Store;
 
 use super::shared_drives::shared_drives;
 use crate::app::App;
@@ -40,7 +38,7 @@ pub async fn gather(app: &Arc<App>) -> Result<Gathered, Failure> {
     let history = History {
         is_unwritable: history_problem.is_some(),
         has_unwritten_changes: mending::is_due_for_a_folder(engine).await?
-            || with_store(engine, Store::has_unpublished).await?,
+            || moments::has_unwritten(library).await?,
         recent_pages: moments::recent_pages(engine).await?,
         overdue_before_ms: wall_millis().saturating_sub(timing().file_overdue.as_millis() as u64),
     };

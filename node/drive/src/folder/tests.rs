@@ -119,6 +119,21 @@ async fn shards_of_every_size_are_durable_and_read_back() {
 }
 
 #[tokio::test]
+async fn a_flip_in_the_part_that_is_read_back_early_is_found() {
+    let bench = Bench::new().await;
+    let bytes = content(170 << 20, 1);
+    let (start, rest) = bytes.split_at(BIG);
+    let mut draft = bench.volume.draft(bytes.len() as u64).unwrap();
+    draft.write_all(start).unwrap();
+    let drafts = fs::read_dir(bench.dir.path().join("safelight/drafts"));
+    flip(&drafts.unwrap().next().unwrap().unwrap().path(), 5);
+    draft.write_all(rest).unwrap();
+    let done = bench.volume.finish(vec![(draft, Hash::of(&bytes))]).await;
+    assert!(matches!(done[..], [Err(DriveError::ReadBack { .. })]), "{done:?}");
+    assert_eq!(put(&bench.volume, &bytes).await.hash(), Hash::of(&bytes));
+}
+
+#[tokio::test]
 async fn a_draft_that_is_dropped_leaves_nothing_and_one_that_lies_is_moved_aside() {
     let bench = Bench::new().await;
     let drafts = bench.dir.path().join("safelight/drafts");

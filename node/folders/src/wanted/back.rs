@@ -12,7 +12,8 @@ use crate::names::NameRules;
 use crate::scan::Scan;
 use crate::tree::{Path, Tree, ancestors, bare, files, is_tombstone, on_disk, package, sound, tombstone};
 
-/// Makes the chosen paths as they are in `then`, a [`crate::view`]. A package is chosen as a whole. The scan keeps all folders.
+/// Makes the chosen paths as they are in `then`, a [`crate::view`]. A package is chosen as a whole. The scan has to keep
+/// the folders of the chosen paths.
 pub fn go_back(scan: &Scan, then: &Tree, chosen: Chosen<'_>, rules: NameRules, author: Author) -> Wanted {
     let mut paths: BTreeSet<&Path> = scan
         .found

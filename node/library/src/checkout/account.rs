@@ -36,6 +36,15 @@ impl CopiedDoc {
     pub fn failed(failure: Failure) -> Self {
         Self { problem: Some(failure.message), ..Self::default() }
     }
+
+    /// Adds the result of a further part of the same job.
+    pub fn append(&mut self, other: Self) {
+        self.files += other.files;
+        self.folders.extend(other.folders);
+        self.problem = self.problem.take().or(other.problem);
+        self.earlier_versions.extend(other.earlier_versions);
+        self.not_done.extend(other.not_done);
+    }
 }
 
 #[derive(Debug, Default)]

@@ -46,6 +46,8 @@ pub struct Folder {
     pub path: PathBuf,
     pub id: FolderId,
     pub shared: Arc<Shared>,
+    /// Changes through this handle wait for the end of a restore: see [`super::deferral`].
+    pub(super) defers_snapshot: bool,
 }
 
 /// A folder that is there.
@@ -61,7 +63,8 @@ impl Folder {
     /// Never blocks.
     pub fn at(library: &Arc<Library>, path: &Path) -> Self {
         let id = FolderId::of(path);
-        Self { library: Arc::clone(library), path: path.to_owned(), id, shared: library.watches.shared(id) }
+        let shared = library.watches.shared(id);
+        Self { library: Arc::clone(library), path: path.to_owned(), id, shared, defers_snapshot: false }
     }
 
     /// Never blocks.
@@ -144,6 +147,7 @@ impl Folder {
     pub fn change(&self, edits: &Edits, change: impl Fn(&mut FolderState)) -> Result<(), Failure> {
         self.recounting(edits, || Ok(self.store().change_folder(self.id, edits, change)?))?;
         self.shared.revision.fetch_add(1, Ordering::Relaxed);
+        self.shared.urgent_changes.fetch_add((!self.defers_snapshot).into(), Ordering::Relaxed);
         self.shared.touched.lock().extend(edits.keys().map(|path| parent(path).to_vec()));
         self.shared.wake.notify_one();
         self.library.watches.recorded.raise();

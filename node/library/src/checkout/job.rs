@@ -29,6 +29,9 @@ use crate::listing::{Listed, Listing, shown};
 use crate::naming::Rules;
 use crate::shoots::{ShootView, shoot_called, title};
 
+/// A checkout takes about 10 kB of memory for each file.
+const CARD_FILES_AT_A_TIME: usize = 10_000;
+
 /// Which files of a shoot are to come.
 pub enum Part {
     /// Those of these contents, which were just taken in.
@@ -74,17 +77,40 @@ impl Checkout {
                 Listing::of(engine, &shoot, wait_for_catalogs(engine, &shoot.rolls, &self.reporter).await?)
                     .await?;
             let members = members_of(engine, &shoot, &listing).await?;
-            let job =
+            let is_card = matches!(part, Part::Card(_));
+            let mut job =
                 folder.with(move |folder| job_of(folder, &shoot, &listing, members, &part, &rules)).await?;
-            let stems = job.sources.iter().flat_map(|source| &source.groups).map(|(stem, _)| stem);
-            let within: BTreeSet<_> = job.own.keys().chain(stems).map(|path| parent(path).to_vec()).collect();
-            let done = self
-                .run(Some(within), Box::new(move |scan, rules, facts| follow(scan, &job, rules, facts)))
-                .await?;
-            Ok(done.document(&self.mounted.drive, &self.reporter))
+            let mut copied = CopiedDoc::default();
+            while let Some(first) = is_card.then(|| split_off_first_files(&mut job)).flatten() {
+                copied.append(self.follow(first).await?);
+            }
+            copied.append(self.follow(job).await?);
+            Ok(copied)
         };
         brought.await.unwrap_or_else(CopiedDoc::failed)
     }
+
+    async fn follow(&self, job: Job) -> Result<CopiedDoc, Failure> {
+        let stems = job.sources.iter().flat_map(|source| &source.groups).map(|(stem, _)| stem);
+        let within: BTreeSet<_> = job.own.keys().chain(stems).map(|path| parent(path).to_vec()).collect();
+        let done = self
+            .run(Some(within), Box::new(move |scan, rules, facts| follow(scan, &job, rules, facts)))
+            .await?;
+        Ok(done.document(&self.mounted.drive, &self.reporter))
+    }
+}
+
+/// Splits the beginning off the job of a card that has too many files for one checkout.
+fn split_off_first_files(job: &mut Job) -> Option<Job> {
+    let groups = &mut job.sources.last_mut()?.groups;
+    let mut files = 0;
+    let count = groups.iter().position(|(_, offers)| {
+        let is_full = files >= CARD_FILES_AT_A_TIME;
+        files += offers.iter().filter(|offer| offer.is_wanted).count();
+        is_full
+    })?;
+    let first = Source { groups: groups.drain(..count).collect(), ..Source::default() };
+    Some(Job { own: job.own.clone(), sources: vec![first], is_asked: job.is_asked })
 }
 
 /// Blocks.

@@ -9,6 +9,7 @@ pub mod account;
 mod census;
 pub mod contents;
 pub mod copier;
+pub mod deferral;
 pub mod drive;
 pub mod error;
 pub mod folder;

@@ -1,12 +1,16 @@
 //! Takes a folder back to an earlier moment. The present state stays in the history, so that can be undone.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use safelight_common::{Content, Failure, blocking};
 use safelight_folders::checkout::{Present, Refusal, Wish};
 use safelight_folders::jobs::shoots::Holder;
-use safelight_folders::tree::{Path, Tree, file_at, files, on_disk, package, parent};
+use safelight_folders::scan::Scan;
+use safelight_folders::tree::{
+    Path, Tree, file_at, files, is_tombstone, on_disk, package, parent, published,
+};
 use safelight_folders::wanted;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Item, Presence};
@@ -16,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use super::{FolderAt, FolderError, left_out};
 use crate::checkout::account::{CopiedDoc, Done, renamings, text};
 use crate::checkout::contents::NOT_IN_LIBRARY;
-use crate::checkout::folder::author;
+use crate::checkout::folder::{Folder, Within, author};
 use crate::checkout::{Checkout, Manner, Want};
 use crate::ingest::ingest_files;
 use crate::ingest::options::Options;
@@ -85,9 +89,48 @@ pub async fn go_back(
         }
     }
     let author = author()?;
-    let want: Want = Box::new(move |scan, rules, _| wanted::go_back(scan, &then, &*chosen, rules, author));
-    refilled.add(checkout, checkout.run(None, want).await?).await;
+    let narrow = move |folder: &Folder| Ok((changed_folders(folder, scan, &then)?, then));
+    let (within, then) = checkout.mounted.folder.with(narrow).await?;
+    let changed = within.clone();
+    let want: Want = Box::new(move |scan, rules, _| {
+        let is_covered = |folder: &[u8]| {
+            scan.open.contains(folder) || changed.as_ref().is_none_or(|changed| changed.contains(folder))
+        };
+        wanted::go_back(
+            scan,
+            &then,
+            &|path, item| is_covered(parent(path)) && chosen(path, item),
+            rules,
+            author,
+        )
+    });
+    refilled.add(checkout, checkout.run(within, want).await?).await;
     Ok(refilled)
+}
+
+/// The subfolders that may not be as they are in `then`: `scan`, a whole one, has found changes in them, or their records differ.
+/// Blocks.
+fn changed_folders(folder: &Folder, scan: Scan, then: &Tree) -> Result<Within, Failure> {
+    // Nothing is known about the contents of a closed subfolder, and each of its files has to be named.
+    if !scan.closed.is_empty() {
+        return Ok(None);
+    }
+    let mut changed = scan.open;
+    let mut earlier = then.iter().peekable();
+    folder.store().each_record(folder.id, |key, record| {
+        while let Some((gone, _)) = earlier.next_if(|(other, _)| other.as_slice() < key) {
+            changed.insert(parent(gone).to_vec());
+        }
+        let before = earlier.next_if(|(other, _)| other.as_slice() == key).map(|(_, item)| item);
+        let is_there = record.file().is_none_or(|file| file.presence == Presence::There);
+        let is_unchanged = is_there && before == Some(&published(record));
+        if !is_unchanged && !is_tombstone(key) {
+            changed.insert(parent(key).to_vec());
+        }
+        ControlFlow::Continue(())
+    })?;
+    changed.extend(earlier.map(|(gone, _)| parent(gone).to_vec()));
+    Ok(Some(changed))
 }
 
 impl Refilled {

@@ -168,19 +168,33 @@ impl FolderAt {
     }
 
     pub async fn tree(&self, engine: &Engine) -> Result<Tree, Failure> {
+        self.part_of_tree(engine, |_| true).await
+    }
+
+    /// The same, but only the keys that are `wanted`.
+    pub async fn part_of_tree(
+        &self,
+        engine: &Engine,
+        wanted: impl Fn(&[u8]) -> bool + Send + 'static,
+    ) -> Result<Tree, Failure> {
         let at = self.clone();
-        with_store(engine, move |store| Ok(at.view(store.tree(at.history.id, at.mark.id)?))).await
+        with_store(engine, move |store| {
+            Ok(at.view(store.part_of_tree(at.history.id, at.mark.id, wanted, |_| true)?))
+        })
+        .await
     }
 
     /// The paths that were empty then only because their files were missing.
     pub async fn gaps(&self, engine: &Engine) -> Result<Tree, Failure> {
-        let (id, moment) = (self.history.id, self.mark.id);
-        let mut tree = with_store(engine, move |store| store.tree(id, moment)).await?;
-        tree.retain(|_, item| {
-            !self.has_missing
-                && item.file().is_some_and(|file| file.presence == Presence::Missing && file.other.is_none())
-        });
-        Ok(tree)
+        if self.has_missing {
+            return Ok(Tree::new());
+        }
+        let history = self.history.id;
+        let moment = self.mark.id;
+        let is_gap = |item: &Item| {
+            item.file().is_some_and(|file| file.presence == Presence::Missing && file.other.is_none())
+        };
+        with_store(engine, move |store| store.part_of_tree(history, moment, |_| true, is_gap)).await
     }
 
     async fn inherited_damage(&self, engine: &Engine) -> Result<Tree, Failure> {

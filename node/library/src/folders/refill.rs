@@ -19,6 +19,7 @@ use super::alarm::Alarm;
 use super::back::{Chosen, Refilled};
 use super::sorting::{Sorted, tell_of_rival_catalogs};
 use crate::checkout::account::{CopiedDoc, tell_of_damaged, text};
+use crate::checkout::deferral::Deferral;
 use crate::checkout::folder::{Folder, author};
 use crate::checkout::origins::{former_working, inherited_damage};
 use crate::checkout::{Checkout, Manner};
@@ -45,12 +46,17 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
     let damaged = folder.with(inherited).await?;
     tell_of_damaged(&absent, &damaged, &checkout.reporter);
     tell_of_rival_catalogs(&absent, checkout);
-    let turns = turns(&absent, noise, first);
+    let turns = Vec::from_iter(turns(&absent, noise, first).into_values());
+    let has_old_copy = absent.values().any(is_old_copy);
+    let litter = absent.into_iter().filter(|(_, item)| *item == Item::Awaited(Item::LeftOut.into()));
+    let litter = Vec::from_iter(litter.map(|(path, _)| text(&path)));
     let mut refilled = Refilled::default();
     let mut sorted = Sorted::default();
-    for paths in turns.into_values().take_while(|_| !checkout.reporter.is_cancelled()) {
+    let deferral = Deferral::begin(checkout);
+    for paths in turns.into_iter().take_while(|_| !checkout.reporter.is_cancelled()) {
         let (within, held) = (paths.iter().map(|path| parent(path).to_vec()).collect(), &held & &paths);
-        match checkout
+        match deferral
+            .checkout
             .run(
                 Some(within),
                 Box::new(move |scan, rules, facts| {
@@ -66,6 +72,7 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
             Err(failure) => refilled.copied.push(CopiedDoc::failed(failure)),
         }
     }
+    drop(deferral);
     if checkout.manner != Manner::Preview {
         sorted.tell(checkout);
         if !damaged.is_empty() {
@@ -83,12 +90,7 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
             Alarm::end(&folder.library.engine, &folder.path).await?;
         }
     }
-    let is_old_copy = |item: &Item| {
-        item.file()
-            .and_then(|file| file.other.as_ref()?.doubt)
-            .is_some_and(|doubt| doubt.kind == Suspicion::Older && doubt.since_ms > 0)
-    };
-    if absent.values().any(is_old_copy) {
+    if has_old_copy {
         checkout.reporter.notice(notice!(
             "This folder was an older copy, so it may still have files that you renamed or removed since, \
              such as sidecars beside the wrong photos. To be rid of them, go back to its last good moment: \
@@ -96,9 +98,13 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
             Step::History
         ));
     }
-    let litter = absent.iter().filter(|(_, item)| **item == Item::Awaited(Item::LeftOut.into()));
-    refilled.note_left_out(checkout, litter.map(|(path, _)| text(path)).collect()).await;
+    refilled.note_left_out(checkout, litter).await;
     Ok(refilled)
+}
+
+fn is_old_copy(item: &Item) -> bool {
+    let doubt = item.file().and_then(|file| file.other.as_ref()?.doubt);
+    doubt.is_some_and(|doubt| doubt.kind == Suspicion::Older && doubt.since_ms > 0)
 }
 
 /// What comes back together, in its order.

@@ -1,6 +1,7 @@
 //! Writes the recorded changes of this computer's folders into the journal, as moments.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use safelight_common::{Failure, Signal, timing, wall_millis};
@@ -61,9 +62,19 @@ struct Draft {
 
 /// Returns whether the folder was free.
 async fn publish(folder: &Folder) -> Result<bool, Failure> {
-    if !folder.with(is_due).await? {
+    if folder.is_snapshot_deferred() {
         return Ok(true);
     }
+    let urgent = folder.shared.urgent_changes.load(Ordering::Relaxed);
+    let is_done = !folder.with(is_due).await? || write_snapshot(folder).await?;
+    if is_done {
+        folder.shared.published_changes.store(urgent, Ordering::Relaxed);
+    }
+    Ok(is_done)
+}
+
+/// Returns whether the folder was free.
+async fn write_snapshot(folder: &Folder) -> Result<bool, Failure> {
     let (engine, _alone) = (&folder.library.engine, WRITING.lock().await);
     engine.home.take_photos()?;
     journal::read_own(engine).await?;
@@ -86,7 +97,7 @@ async fn publish(folder: &Folder) -> Result<bool, Failure> {
 /// Blocks.
 fn is_due(folder: &Folder) -> Result<bool, Failure> {
     let state = folder.state()?;
-    if state.pin_ms.is_some() || !folder.store().unpublished(folder.id)?.is_empty() {
+    if state.pin_ms.is_some() || folder.store().has_unpublished_in(folder.id)? {
         return Ok(true);
     }
     let Some((history, (id, head))) =

@@ -65,7 +65,7 @@ pub struct FolderState {
     /// The mount points inside the folder below which some of those files lie.
     #[serde(default)]
     pub pending_mounts: Vec<Vec<u8>>,
-    /// Written by versions before 0.11.0. Read it through [`Store::pending_work`].
+    /// Written by versions before 0.12.0. Read it through [`Store::pending_work`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) pending_samples: Vec<Sample>,
     /// Its own drive, or one that replaces that, was last seen without it. Unplugging that drive does not bring it back.
@@ -210,6 +210,15 @@ impl Store {
                 None => false,
             })
         })
+    }
+
+    pub fn has_unpublished_in(&self, id: FolderId) -> Result<bool> {
+        let mut has_any = false;
+        self.each_row(UNPUBLISHED, id, |_, _| {
+            has_any = true;
+            ControlFlow::Break(())
+        })?;
+        Ok(has_any)
     }
 
     pub fn unpublished(&self, id: FolderId) -> Result<Vec<Change>> {

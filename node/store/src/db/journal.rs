@@ -130,7 +130,7 @@ impl Store {
                     found.extend(hashes);
                 }
             };
-            each_change(read, history, |key, number, item| {
+            each_change(read, history, &|_| true, |key, number, item| {
                 if !line.ids.contains(&number) {
                     return;
                 }
@@ -186,17 +186,35 @@ impl Store {
 
     /// All that a history has at a moment.
     pub fn tree(&self, history: HistoryId, moment: u64) -> Result<Tree> {
+        self.part_of_tree(history, moment, |_| true, |_| true)
+    }
+
+    /// The part of [`Self::tree`] whose keys and items are wanted. Items at other keys are not even decoded.
+    pub fn part_of_tree(
+        &self,
+        history: HistoryId,
+        moment: u64,
+        wants_key: impl Fn(&[u8]) -> bool,
+        wants_item: impl Fn(&Item) -> bool,
+    ) -> Result<Tree> {
         let Some(found) = self.histories(|one| one.id == history, usize::MAX)?.pop() else {
             return Ok(Tree::new());
         };
         let line = found.line(moment);
         self.read_journal(|read| {
+            // The last row may still be replaced by a later change of its key.
             let mut rows: Vec<(Vec<u8>, u64, Option<Item>)> = Vec::new();
-            each_change(read, history, |key, id, item| match rows.last_mut().filter(|last| last.0 == key) {
-                _ if !line.ids.contains(&id) => {}
-                Some(last) if order(last.1) < order(id) => (last.1, last.2) = (id, item),
-                Some(_) => {}
-                None => rows.push((key.to_vec(), id, item)),
+            each_change(read, history, &wants_key, |key, id, item| {
+                if !line.ids.contains(&id) {
+                    return;
+                }
+                let item = item.filter(&wants_item);
+                rows.pop_if(|last| last.0 != key && last.2.is_none());
+                match rows.last_mut().filter(|last| last.0 == key) {
+                    Some(last) if order(last.1) < order(id) => (last.1, last.2) = (id, item),
+                    Some(_) => {}
+                    None => rows.push((key.to_vec(), id, item)),
+                }
             })?;
             Ok(rows.into_iter().filter_map(|(key, _, item)| Some((key, item?))).collect())
         })
@@ -258,6 +276,7 @@ impl Store {
 fn each_change(
     read: &ReadTransaction,
     history: HistoryId,
+    wants_key: &dyn Fn(&[u8]) -> bool,
     mut each: impl FnMut(&[u8], u64, Option<Item>),
 ) -> Result<()> {
     for row in read.open_table(CHANGES)?.range((&history.0, &[][..], 0)..)? {
@@ -266,7 +285,9 @@ fn each_change(
         if *id != history.0 {
             break;
         }
-        each(key, number, item(value.value())?);
+        if wants_key(key) {
+            each(key, number, item(value.value())?);
+        }
     }
     Ok(())
 }
