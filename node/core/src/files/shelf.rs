@@ -255,7 +255,8 @@ impl Shelf {
             name,
             card_stem,
             photo,
-            versions: Vec::new(),
+            // Most files never get a second version, and a first push would make room for four.
+            versions: Vec::with_capacity(1),
             is_recorded: arrival.identity.is_some(),
         });
         self.alias(id, file);

@@ -199,21 +199,12 @@ mod tests {
 
     fn file(name: &str, is_guest: bool, presence: Presence) -> Item {
         Item::File(FileItem {
-            bytes: 1,
-            head: [0; 16],
             hash: Hash::of(name.as_bytes()),
-            modified_ns: 0,
-            rights: None,
             shoot: "Smith".into(),
             name: name.into(),
             presence,
             is_guest,
-            lineage: Vec::new(),
-            tags: Default::default(),
-            doubt: None,
-            other: None,
-            changed_ns: None,
-            saved_in: 0,
+            ..FileItem::default()
         })
     }
 
