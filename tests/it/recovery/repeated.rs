@@ -117,6 +117,17 @@ fn a_card_whose_upload_burned_is_counted_once_and_engages_no_brake() {
     one(&card, "A.CR3", 5, 3_000_000);
     cluster.ingest("studio", &card, "Baker");
     cluster.until("friend", "it knows the shoot", |status| status["shoots"][0].is_object());
+    // Without the list of its files, nothing shows that the lost upload was this card.
+    let catalogs = |node: &str| {
+        let files = std::fs::read_dir(cluster.home(node).join("catalogs")).into_iter().flatten().flatten();
+        Vec::from_iter(files.map(|file| file.file_name()).filter(|name| name.len() == 64))
+    };
+    let sent = catalogs("studio");
+    assert!(!sent.is_empty());
+    eventually(|| {
+        let arrived = catalogs("friend");
+        sent.iter().all(|name| arrived.contains(name)).then_some(()).ok_or(format!("{arrived:?}"))
+    });
     cluster.burn("studio");
     cluster.ask("new", &recover_words(&cluster, "new", &["--yes"])).exit(3);
     cluster.start("new");

@@ -10,6 +10,7 @@ use crate::reused::{recorded, work_in};
 use crate::support::cluster::shoot_of;
 use crate::support::folders::until_files;
 use crate::support::http::Http;
+use crate::support::moments::{state, until_moment};
 use crate::support::photos::{noise, write};
 use crate::support::{Cluster, assert_same, column, eventually, fs, tree};
 use crate::words;
@@ -39,6 +40,27 @@ fn photos_dragged_to_another_job_become_a_shoot_that_outlasts_the_first() {
     cluster.ask("studio", &words!["working", "free", "Jones", "--fewer-copies"]).done();
     cluster.ask("studio", &words!["working", "restore", "Jones"]).done();
     assert_same(&dragged, &other);
+}
+
+#[test]
+fn photos_that_return_by_going_back_join_their_shoot_again() {
+    let (cluster, work) = studio();
+    (0..3).for_each(|at| write(&work, &format!("Jones/{at}.CR3"), &noise(1, at, 2_000)));
+    let then = until_moment(&cluster, "studio", &work, &state(&work));
+    fs::create_dir_all(work.join("Miller")).expect("a folder");
+    for (number, job) in [(2, "Jones"), (3, "Miller")] {
+        for name in ["NEF", "JPG", "xmp"].map(|ending| format!("IMG_{number}.{ending}")) {
+            fs::rename(work.join("Smith").join(&name), work.join(job).join(name)).expect("dragged");
+        }
+    }
+    until_files(&cluster, "Jones", 6);
+    until_files(&cluster, "Miller", 3);
+    until_files(&cluster, "Smith", 3);
+    recorded(&cluster, &work);
+    cluster.ask("studio", &words!["working", "restore", "--as-of", then]).done();
+    until_files(&cluster, "Jones", 3);
+    until_files(&cluster, "Smith", 9);
+    assert_eq!(cluster.ask("studio", &words!["send", "Jones"]).done()["files"], 3);
 }
 
 #[test]

@@ -131,7 +131,7 @@ impl Coders {
 
     /// Returns memory for the next batch.
     fn send(&mut self, batch: SealedBatch) -> Result<Vec<u8>> {
-        let copies = vec![Arc::new(batch); self.stages.len()];
+        let copies = std::iter::repeat_n(Arc::new(batch), self.stages.len());
         for (stage, batch) in self.stages.iter_mut().zip(copies) {
             stage.send(batch)?;
         }

@@ -74,6 +74,13 @@ impl Disturbed {
         shoots
     }
 
+    /// The shoots of photos that have moved from these `records` to other subfolders.
+    pub fn by_moving<'a>(records: impl Iterator<Item = (&'a Path, &'a FileItem)>) -> Self {
+        let mut shoots = Self::default();
+        shoots.note(records, true);
+        shoots
+    }
+
     fn note<'a>(&mut self, records: impl Iterator<Item = (&'a Path, &'a FileItem)>, has_moved: bool) {
         for (path, file) in records.filter(|(path, file)| is_frame(path) && !file.is_guest) {
             let known = self.0.entry(file.shoot.clone()).or_default();
@@ -140,10 +147,19 @@ impl Mismatch {
         in_job: &Tree,
         library: &dyn Shoots<E>,
     ) -> Result<Transfer, E> {
+        let resident = resident(in_job, shoot, library).await?;
         let Regrouping::Split { job, photos } = &self.0 else {
+            // All of the shoot was dragged into the folder of another.
+            if let Some(other) = resident.filter(|other| is_named_like(self.job(), &other.title)) {
+                return Ok(Transfer {
+                    from: shoot.title.clone(),
+                    into: other.title,
+                    kind: TransferKind::Merge,
+                });
+            }
             return rename_after(self.job(), shoot, library).await;
         };
-        let into = match resident(in_job, shoot, library).await? {
+        let into = match resident {
             Some(resident) => resident.title,
             None => name_for(job, shoot, library).await?.0,
         };

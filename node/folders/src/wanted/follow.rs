@@ -59,11 +59,13 @@ struct Copies {
 impl Copies {
     fn add(&mut self, path: &[u8], file: FileItem) {
         let copy = (path.to_vec(), file);
+        // Most files have one copy, and a first push would make room for four.
+        let room_for_one = || Vec::with_capacity(1);
         if is_frame(path) {
-            self.frames.entry(copy.1.hash).or_default().push(copy.clone());
+            self.frames.entry(copy.1.hash).or_insert_with(room_for_one).push(copy.clone());
         }
-        self.by_name.entry(copy.1.name.clone()).or_default().push(copy.clone());
-        self.by_id.entry(id(&copy.1)).or_default().push(copy);
+        self.by_name.entry(copy.1.name.clone()).or_insert_with(room_for_one).push(copy.clone());
+        self.by_id.entry(id(&copy.1)).or_insert_with(room_for_one).push(copy);
     }
 
     /// The copies of an offered file, in any state; those that are there first. `ids` are those of all offers of its source.

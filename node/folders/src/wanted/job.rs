@@ -55,7 +55,8 @@ impl Source {
                 is_wanted: true,
                 replaces: Vec::new(),
             };
-            groups.entry(stem.to_vec()).or_default().push(offer);
+            // Most groups have one or two files, and a first push would make room for four.
+            groups.entry(stem.to_vec()).or_insert_with(|| Vec::with_capacity(1)).push(offer);
         }
         Self { groups: groups.into_iter().collect(), is_folder: true, tombstones: Vec::new() }
     }

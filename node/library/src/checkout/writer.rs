@@ -237,7 +237,14 @@ impl Writer for FolderWriter<'_> {
         };
         let mut copies: Vec<_> = files.iter().enumerate().map(copy).collect();
         match sync_many(&self.drive.top, copies.iter().flatten().cloned()) {
-            Ok(()) => self.read_back(files, &mut copies),
+            Ok(()) => {
+                let has_verified = self.staging.is_some_and(|staging| !staging.verified.lock().is_empty());
+                self.read_back(files, &mut copies);
+                // A drive that has damaged one copy may have damaged others since they were verified. Now all are read.
+                if has_verified && copies.iter().any(Result::is_err) {
+                    self.read_back(files, &mut copies);
+                }
+            }
             Err(error) => copies.fill_with(|| Err(io::Error::new(error.kind(), error.to_string()))),
         }
         self.prepared = files.iter().map(|(path, _)| path.to_vec()).zip(copies).collect();

@@ -17,6 +17,7 @@ use safelight_proto::journal::{FileItem, Item, Presence};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::regrouping::follow_returned_photos;
 use super::{FolderAt, FolderError, left_out};
 use crate::checkout::account::{CopiedDoc, Done, renamings, text};
 use crate::checkout::contents::NOT_IN_LIBRARY;
@@ -104,7 +105,12 @@ pub async fn go_back(
             author,
         )
     });
-    refilled.add(checkout, checkout.run(within, want).await?).await;
+    let done = checkout.run(within, want).await?;
+    if checkout.manner != Manner::Preview {
+        let followed = follow_returned_photos(&checkout.mounted.folder, &done).await;
+        refilled.copied.extend(followed.err().map(CopiedDoc::failed));
+    }
+    refilled.add(checkout, done).await;
     Ok(refilled)
 }
 

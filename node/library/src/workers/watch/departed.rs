@@ -18,7 +18,7 @@ use safelight_proto::journal::FileItem;
 use safelight_store::db::backlog::{Gap, Inlet, Sample};
 use safelight_store::db::pending::PendingFile;
 
-use super::pending_work::{TIME_TOLERANCE_NS, Vanished, is_same};
+use super::pending_work::Vanished;
 use super::watcher::Watcher;
 use crate::backlog::{Backlog, Gaps, file_gap};
 use crate::checkout::drive::Drive;
@@ -34,6 +34,8 @@ const DEPARTED: &str = "this folder was moved or deleted before its latest files
 pub const MAX_SAMPLES: usize = 16;
 /// Further departures share one gap, which only the owner can end.
 const MAX_DEPARTURES: usize = 256;
+/// FAT rounds modification times to two seconds.
+const TIME_TOLERANCE_NS: i64 = 2_000_000_000;
 
 /// The unstored files of each folder that is gone.
 type Departures = BTreeMap<Path, Vec<Sample>>;
@@ -184,6 +186,15 @@ async fn report(
 
 fn is_departure(inlet: &Inlet) -> bool {
     matches!(inlet, Inlet::Drive(name) if name.starts_with(PREFIX))
+}
+
+/// Whether a file with the name of `sample` is a copy of it. Its date may have been rounded by another drive.
+fn is_same(sample: &Sample, bytes: u64, modified_ns: i64) -> bool {
+    // A date that is no whole number of microseconds was not rounded by much.
+    let is_precise = |time_ns: i64| time_ns % 1000 != 0;
+    let tolerance_ns =
+        if is_precise(sample.modified_ns) && is_precise(modified_ns) { 1000 } else { TIME_TOLERANCE_NS };
+    sample.bytes == bytes && sample.modified_ns.abs_diff(modified_ns) <= tolerance_ns as u64
 }
 
 /// Whether the file at `path` is `sample` in its moved folder, edited or copied since.

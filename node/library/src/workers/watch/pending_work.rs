@@ -6,7 +6,7 @@ use safelight_common::Failure;
 use safelight_folders::disk::Stat;
 use safelight_folders::scan::{Scan, is_work};
 use safelight_folders::settling::Pending;
-use safelight_folders::tree::{Path, ancestors, last_name, parent};
+use safelight_folders::tree::{Path, ancestors, is_frame, last_name, parent};
 use safelight_store::db::backlog::Sample;
 use safelight_store::db::pending::PendingFile;
 
@@ -15,8 +15,6 @@ use crate::checkout::drive::Drive;
 
 /// Up to this many pending files are all persisted. Of more, one in each subfolder is.
 const MAX_LISTED_FILES: usize = 256;
-/// FAT rounds modification times to two seconds.
-pub const TIME_TOLERANCE_NS: i64 = 2_000_000_000;
 
 #[derive(Default)]
 pub struct Vanished {
@@ -55,7 +53,9 @@ impl Watcher {
     pub async fn keep_samples(&self, drive: &Drive) {
         let mut work = self.unstored_work(drive, |_| true);
         if work.len() > MAX_LISTED_FILES {
-            // Files are stored in the order of their paths, so the last one of a subfolder stays pending longest.
+            // Files are stored in the order of their paths, so the last one of a subfolder stays pending longest. A photo goes
+            // before it, because many sidecars are alike.
+            work.sort_by_key(|file| is_frame(&file.sample.path));
             let by_folder = BTreeMap::from_iter(work.iter().map(|file| (parent(&file.sample.path), file)));
             work = by_folder.into_values().cloned().collect();
         }
@@ -79,31 +79,70 @@ impl Watcher {
     pub async fn vanished_work(&self, drive: &Drive, scan: &Scan) -> Result<Vanished, Failure> {
         let mut forgotten = self.folder.with(|folder| Ok(folder.store().pending_work(folder.id)?)).await?;
         forgotten.retain(|file| !self.settling.0.contains_key(&file.sample.path));
+        let waited_in = BTreeSet::from_iter(forgotten.iter().map(|file| parent(&file.sample.path).to_vec()));
         let is_gone = |path: &[u8]| !scan.found.contains_key(path) && !scan.is_unseen(path);
         let mut gone = self.unstored_work(drive, is_gone);
-        gone.extend(forgotten.iter().filter(|file| is_gone(&file.sample.path)).cloned());
+        gone.extend(forgotten.into_iter().filter(|file| is_gone(&file.sample.path)));
         if gone.is_empty() {
             return Ok(Vanished::default());
         }
-
         let new_paths = scan.changed.iter().filter(|path| !self.settling.0.contains_key(*path));
-        let arrivals =
-            Arrivals::new(new_paths.filter_map(|path| Some((&path[..], scan.stat(path)?))), &forgotten);
-        let pending = self.settling.0.iter().filter(|(path, _)| !scan.found.contains_key(*path));
+        let arrived = Vec::from_iter(new_paths.filter_map(|path| Some(sample(path, scan.stat(path)?))));
+        let pending = self.settling.0.iter().filter(|(path, _)| is_gone(path));
         let pending = pending.filter_map(|(path, pending)| Some(sample(path, pending.stat?)));
         let recorded = scan.gone().map(|(path, file)| Sample {
             path: path.clone(),
             bytes: file.bytes,
             modified_ns: file.modified_ns,
         });
-        let left = pending.chain(recorded).chain(gone.iter().map(|file| file.sample.clone()));
-        let mut moved = BTreeSet::new();
-        for file in left.filter(|file| arrivals.include(file)) {
-            moved.extend(ancestors(&file.path).map(<[u8]>::to_vec));
-        }
-        gone.retain(|file| !arrivals.include_pending(file));
-        Ok(Vanished { files: gone.into_iter().map(|file| file.sample).collect(), moved })
+        Ok(Vanished::find(gone, pending.chain(recorded).collect(), &arrived, &waited_in))
     }
+}
+
+impl Vanished {
+    /// `gone` is the unstored work that has left its paths, and `also_left` all other files that have. `arrived` are the files at paths
+    /// that this run has not seen before. Those in the subfolders `waited_in` may have been there before a restart.
+    ///
+    /// Cameras reuse their names, and uncompressed photos and sidecars have equal lengths. So only an equal date proves a move.
+    fn find(
+        mut gone: Vec<PendingFile>,
+        also_left: Vec<Sample>,
+        arrived: &[Sample],
+        waited_in: &BTreeSet<Path>,
+    ) -> Self {
+        let folders = BTreeMap::from_iter(arrived.iter().map(|file| (fingerprint(file), parent(&file.path))));
+        let left = || gone.iter().map(|file| &file.sample).chain(&also_left);
+        // Sidecars of several jobs may be saved in the same second, so photos decide where there are any.
+        let had_photos =
+            BTreeSet::from_iter(left().filter(|file| is_frame(&file.path)).map(|file| parent(&file.path)));
+        let may_prove = |file: &Sample| is_frame(&file.path) || !had_photos.contains(parent(&file.path));
+        let mut moved = BTreeSet::new();
+        let mut explained = BTreeSet::new();
+        for file in left().filter(|file| may_prove(file)) {
+            if let Some(folder) = folders.get(&fingerprint(file)) {
+                moved.extend(ancestors(&file.path).map(<[u8]>::to_vec));
+                explained.insert(*folder);
+            }
+        }
+
+        // A file that was still being written has another date now, and may have grown.
+        let unexplained = arrived.iter().filter(|file| {
+            !explained.contains(parent(&file.path)) && !waited_in.contains(parent(&file.path))
+        });
+        let unexplained = BTreeSet::from_iter(unexplained.map(|file| (last_name(&file.path), file.bytes)));
+        gone.retain(|PendingFile { sample, is_settled }| {
+            let name = last_name(&sample.path);
+            let has_grown =
+                !is_settled && unexplained.range((name, sample.bytes)..=(name, u64::MAX)).next().is_some();
+            !has_grown && !folders.contains_key(&fingerprint(sample))
+        });
+        Self { files: gone.into_iter().map(|file| file.sample).collect(), moved }
+    }
+}
+
+/// Name, length and date, none of which a move within one folder changes.
+fn fingerprint(file: &Sample) -> (&[u8], u64, i64) {
+    (last_name(&file.path), file.bytes, file.modified_ns)
 }
 
 /// An empty file counts until it has settled, because every save begins that way.
@@ -116,46 +155,37 @@ fn sample(path: &Path, stat: Stat) -> Sample {
     Sample { path: path.clone(), bytes: stat.bytes, modified_ns: stat.modified_ns }
 }
 
-/// Whether a file with the name of `sample` is a copy of it.
-pub fn is_same(sample: &Sample, bytes: u64, modified_ns: i64) -> bool {
-    sample.bytes == bytes && sample.modified_ns.abs_diff(modified_ns) <= TIME_TOLERANCE_NS as u64
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-/// The files that a scan has found at new paths. Cameras reuse their names, so a name alone never proves a move.
-#[derive(Default)]
-struct Arrivals<'a> {
-    /// Name and length of the files that are certainly new at their paths.
-    certain: BTreeSet<(&'a [u8], u64)>,
-    /// Name, length and modification time of the files that may have been waiting at their paths before the restart.
-    uncertain: BTreeSet<(&'a [u8], u64, i64)>,
-}
+    fn file(path: &str, bytes: u64, modified_ns: i64) -> Sample {
+        Sample { path: path.into(), bytes, modified_ns }
+    }
 
-impl<'a> Arrivals<'a> {
-    /// `forgotten` are the samples from before a restart.
-    fn new(files: impl Iterator<Item = (&'a [u8], Stat)>, forgotten: &[PendingFile]) -> Self {
-        let waited_in = BTreeSet::from_iter(forgotten.iter().map(|file| parent(&file.sample.path)));
-        let mut arrivals = Self::default();
-        for (path, stat) in files {
-            if waited_in.contains(parent(path)) {
-                arrivals.uncertain.insert((last_name(path), stat.bytes, stat.modified_ns));
-            } else {
-                arrivals.certain.insert((last_name(path), stat.bytes));
-            }
+    /// The paths of the vanished files whose folders do not count as renamed.
+    fn missed(gone: &[Sample], is_settled: bool, arrived: &[Sample]) -> Vec<String> {
+        let gone = gone.iter().map(|sample| PendingFile { sample: sample.clone(), is_settled }).collect();
+        let Vanished { mut files, moved } = Vanished::find(gone, Vec::new(), arrived, &BTreeSet::new());
+        files.retain(|file| !moved.contains(parent(&file.path)));
+        files.iter().map(|file| file.path.escape_ascii().to_string()).collect()
+    }
+
+    #[test]
+    fn a_renamed_job_explains_no_other_job_with_the_same_names_and_lengths() {
+        let gone =
+            [file("A/1.NEF", 9, 1), file("A/1.xmp", 2, 5), file("B/1.NEF", 9, 2), file("B/1.xmp", 2, 5)];
+        let arrived = [file("Smith/1.NEF", 9, 2), file("Smith/1.xmp", 2, 5)];
+        for is_settled in [true, false] {
+            assert_eq!(missed(&gone, is_settled, &arrived), ["A/1.NEF"]);
         }
-        arrivals
     }
 
-    fn include(&self, file: &Sample) -> bool {
-        let name = last_name(&file.path);
-        let earliest = (name, file.bytes, file.modified_ns.saturating_sub(TIME_TOLERANCE_NS));
-        let latest = (name, file.bytes, file.modified_ns.saturating_add(TIME_TOLERANCE_NS));
-        self.certain.contains(&(name, file.bytes)) || self.uncertain.range(earliest..=latest).next().is_some()
-    }
-
-    /// A file that was still being written may have grown since.
-    fn include_pending(&self, file: &PendingFile) -> bool {
-        let name = last_name(&file.sample.path);
-        let has_grown = || self.certain.range((name, file.sample.bytes)..=(name, u64::MAX)).next().is_some();
-        self.include(&file.sample) || (!file.is_settled && has_grown())
+    #[test]
+    fn only_a_file_that_was_being_written_may_have_grown_in_its_new_folder() {
+        let gone = [file("A/1.NEF", 4, 1)];
+        let arrived = [file("Smith/1.NEF", 9, 2)];
+        assert!(missed(&gone, false, &arrived).is_empty());
+        assert_eq!(missed(&gone, true, &arrived), ["A/1.NEF"]);
     }
 }
