@@ -38,13 +38,27 @@ pub fn absent_near<E>(paths: &BTreeSet<Path>, read: ReadFolder<'_, E>) -> Result
     Ok(absent)
 }
 
+/// The keys that have ever had the content of an `absent` file, or the content that was last saved at its path elsewhere. The history
+/// of a recovered computer begins with only that last content.
+pub fn keys_about<E>(
+    absent: &Tree,
+    keys_with: impl Fn(&BTreeSet<Hash>) -> Result<Keys, E>,
+) -> Result<Keys, E> {
+    let contents = BTreeSet::from_iter(files(absent).map(|(_, file)| file.hash));
+    let keys = keys_with(&contents)?;
+    let at_same_paths = keys.values().flatten().filter(|(path, _)| absent.contains_key(*path));
+    let last = at_same_paths.filter_map(|(_, past)| past.last()?.1.as_ref()?.file());
+    let last = BTreeSet::from_iter(last.map(|file| file.hash));
+    if last.is_subset(&contents) { Ok(keys) } else { keys_with(&(&contents | &last)) }
+}
+
 /// The files that have left one folder, and the evidence about them.
 pub struct Departures<'a, E> {
     /// See [`seen_leaving`].
     pub seen: &'a BTreeSet<Path>,
     /// See [`absent_near`].
     pub absent: &'a Tree,
-    /// The keys that have ever had the content of an absent file.
+    /// See [`keys_about`].
     pub keys: &'a Keys,
     /// This folder's records.
     pub read: ReadFolder<'a, E>,
@@ -142,9 +156,11 @@ impl<E> Departures<'_, E> {
         for history in self.other_studios {
             let Some(keys) = self.keys.get(&history.id) else { continue };
             let recent = self.recent_moments(history);
+            let of_lost_computer = history.follows.and_then(|(lost, _)| self.keys.get(&lost));
             for (path, own) in files(self.absent) {
                 let Some(past) = keys.get(path) else { continue };
-                let mut states = past.iter().filter_map(|(_, item)| item.as_ref()?.file());
+                let inherited = of_lost_computer.and_then(|keys| keys.get(path)).into_iter().flatten();
+                let mut states = inherited.chain(past).filter_map(|(_, item)| item.as_ref()?.file());
                 let has_found = states.any(|file| file.hash == own.hash && id(file) != id(own));
                 let Some((_, last)) = past.last().filter(|(moment, _)| has_found && recent.contains(moment))
                 else {

@@ -12,7 +12,7 @@ use safelight_proto::journal::{FileItem, Item, Presence, Subject};
 use super::shoots::Members;
 use crate::history::{History, Mark, Past};
 use crate::lineage::id;
-use crate::tree::{Path, Tree, bare, files, is_frame, path_of};
+use crate::tree::{Path, Tree, bare, files, is_frame, last_name, path_of};
 use crate::view::confined;
 use crate::wanted::Source;
 
@@ -97,6 +97,21 @@ impl Part {
             && self.live().all(|(_, file)| later.seen.contains(&file.hash))
     }
 
+    /// Removes from `tree`, a state of the `earlier` part, the sidecars that came here afterwards and were then edited.
+    fn remove_saved_over(&self, earlier: &Self, tree: &mut Tree) {
+        let mut kept = BTreeMap::<_, BTreeSet<_>>::new();
+        for (path, file) in self.put_away.iter().flat_map(files).chain(self.live()) {
+            kept.entry(last_name(path)).or_default().insert(file.hash);
+        }
+        let is_saved_over = |path: &Path, content: &Hash| {
+            self.at_home_ms.get(content) > earlier.at_home_ms.get(content)
+                && kept.get(last_name(path)).is_some_and(|contents| !contents.contains(content))
+        };
+        tree.retain(|path, item| {
+            is_frame(path) || !item.file().is_some_and(|file| is_saved_over(path, &file.hash))
+        });
+    }
+
     /// The photos that were removed while the job stayed here. One that came to another folder of this studio later was moved.
     fn rejects(&self, all: &[Self]) -> Vec<&FileItem> {
         let kept = self.put_away.iter().flat_map(files).chain(self.live());
@@ -113,13 +128,17 @@ impl Part {
     }
 }
 
-/// The last state of the job in each folder that it has left, without the photos that were culled in another.
+/// The last state of the job in each folder that it has left, without the photos that were culled in another, and without the
+/// sidecars that were saved over there.
 pub fn last_states(parts: &[Part]) -> Vec<(HistoryId, Tree)> {
     let rejects =
         BTreeSet::from_iter(parts.iter().flat_map(|part| part.rejects(parts)).map(|file| file.hash));
     let last_state = |part: &Part| {
         let mut tree = part.put_away.clone()?;
         remove_photos(&mut tree, |content| rejects.contains(&content));
+        for other in parts.iter().filter(|other| other.history.id != part.history.id) {
+            other.remove_saved_over(part, &mut tree);
+        }
         Some((part.history.id, tree))
     };
     parts.iter().filter_map(last_state).collect()

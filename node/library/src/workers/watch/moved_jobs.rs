@@ -8,7 +8,7 @@ use std::time::Duration;
 use safelight_common::{Failure, Signal, timing};
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_folders::history::{History, Keys};
-use safelight_folders::jobs::departures::{Departures, absent_near, seen_leaving};
+use safelight_folders::jobs::departures::{Departures, absent_near, keys_about, seen_leaving};
 use safelight_folders::jobs::records::ReadFolder;
 use safelight_folders::jobs::regrouping::Disturbed;
 use safelight_folders::scan::Scan;
@@ -73,7 +73,7 @@ fn accept_moves(folder: &Folder) -> Result<(), Failure> {
     let answered = BTreeSet::from_iter(seen.extract_if(.., |path| !absent.contains_key(path)));
     folder.shared.seen_leaving.lock().retain(|path| !answered.contains(path));
 
-    let keys = folder.store().keys_with(&files(&absent).map(|(_, file)| file.hash).collect())?;
+    let keys = keys_about(&absent, |contents| folder.store().keys_with(contents))?;
     let neighbours = neighbours(folder)?;
     let readers = Vec::from_iter(
         neighbours.iter().map(|(history, other)| (*history, move |within: &[u8]| other.recorded_in(within))),

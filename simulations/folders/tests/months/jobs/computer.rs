@@ -5,7 +5,7 @@ use std::convert::Infallible;
 
 use folder_simulations::history::History;
 use folder_simulations::jobs::arrivals::{Arrivals, Label};
-use folder_simulations::jobs::departures::{Departures, absent_near, seen_leaving};
+use folder_simulations::jobs::departures::{Departures, absent_near, keys_about, seen_leaving};
 use folder_simulations::jobs::guests::{labelled_elsewhere, mark_guests};
 use folder_simulations::jobs::records::{ReadFolder, in_jobs};
 use folder_simulations::jobs::regrouping::{Disturbed, relabel};
@@ -186,10 +186,11 @@ impl Computer {
         let mut other_studios = world.histories();
         other_studios
             .retain(|other| matches!(folder, Folder::Drive(_)) && other.studio != studio.home.history.studio);
+        let Ok(keys) = keys_about(&absent, |contents| Ok::<_, Infallible>(world.keys_with(contents)));
         let departures = Departures {
             seen: &state.seen_leaving,
             absent: &absent,
-            keys: &world.keys_with(&files(&absent).map(|(_, file)| file.hash).collect()),
+            keys: &keys,
             read: &read,
             neighbours: readers.iter().map(|(id, read)| (*id, read as ReadFolder<'_, Infallible>)).collect(),
             other_studios: &other_studios,
