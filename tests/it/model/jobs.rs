@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use self::acts::{Life, draw};
+use self::acts::{Act, Life, Pace, draw};
 use self::script::{CardPhoto, Content, DRIVES, Folder, Job, Step, photo_name, script};
 use super::months::story::Dice;
 use crate::support::moments::{state, until_moment};
@@ -25,15 +25,28 @@ const MONTH: usize = 40;
 
 #[test]
 fn each_job_stays_one_shoot_through_some_drawn_days_and_a_fire() {
-    super::play_all("1", |seed| play(Life::DeskAndRoad, seed, SHORT_MONTH));
+    super::play_all("1", |seed| play(Life::DeskAndRoad, seed, &draw(seed, SHORT_MONTH)));
 }
 
 #[test]
 #[ignore = "long; `.ci/full stories` plays it"]
 fn each_job_stays_one_shoot_through_a_drawn_month_and_a_fire() {
     super::play_all("2..6", |seed| {
-        play(if seed % 2 == 0 { Life::OneLaptop } else { Life::DeskAndRoad }, seed, MONTH)
+        play(if seed % 2 == 0 { Life::OneLaptop } else { Life::DeskAndRoad }, seed, &draw(seed, MONTH))
     });
+}
+
+#[test]
+fn a_job_that_was_moved_in_parts_and_put_away_is_sent_with_each_photo_once() {
+    let acts = [
+        Act::Ingest { clients: 1, formats_card: false },
+        Act::Move { job: 0, folder: 1, pace: Pace::FileByFile, renames: true, is_source_scanned_first: true },
+        Act::Travel,
+        Act::Cull(4),
+        Act::Cull(2),
+        Act::PutAway(0),
+    ];
+    play(Life::DeskAndRoad, 0, &acts);
 }
 
 struct Month {
@@ -45,7 +58,7 @@ struct Month {
     at: usize,
 }
 
-fn play(life: Life, seed: u64, acts: usize) {
+fn play(life: Life, seed: u64, acts: &[Act]) {
     let mut cluster = Cluster::new();
     cluster.found("studio", &["ssd", "usb"]);
     cluster.ask("studio", &words!["rule", "set", "2-1-1"]).done();
@@ -69,7 +82,7 @@ fn play(life: Life, seed: u64, acts: usize) {
         month.at = 0;
     }
     month.plugged.clear();
-    for step in script(life, &draw(seed, acts)) {
+    for step in script(life, acts) {
         println!("seed {seed}: {}", format!("{step:?}").chars().take(120).collect::<String>());
         month.step(&step);
     }
@@ -143,6 +156,10 @@ impl Month {
             Step::Plug(drive) => assert!(self.plug(*drive), "it was mounted before"),
             Step::Unplug(drive) => drop(self.plugged.remove(drive)),
             Step::Travel(to) => {
+                // A renamed or merged shoot is written to the folder's history a second or two later. If this computer left with the
+                // only copy of that, the other one would rightly report a risk.
+                std::thread::sleep(std::time::Duration::from_secs(3));
+                self.cluster.until(self.node(), "all is safe", |status| status["verdict"] == "safe");
                 self.cluster.stop(self.node());
                 self.at = *to;
                 self.start(self.node());

@@ -113,6 +113,17 @@ fn part_of(history: &History, mark: Mark, all: &[History], keys: &mut Keys, memb
     part
 }
 
+/// Keeps each file only in the first of the `trees` that has it. A job that was moved has left the same photos in two folders, where
+/// they may have different names.
+fn without_repeats(mut trees: Vec<Tree>) -> Vec<Tree> {
+    let mut seen = BTreeSet::new();
+    for tree in &mut trees {
+        tree.retain(|_, item| item.file().is_none_or(|file| !seen.contains(&key(file.hash, &file.name))));
+        seen.extend(files(tree).map(|(_, file)| key(file.hash, &file.name)));
+    }
+    trees
+}
+
 /// The files that a job has now, as pages and client links show them.
 #[derive(Default)]
 pub struct CurrentFiles {
@@ -133,7 +144,7 @@ impl CurrentFiles {
         });
         let here = job_of(own.map(|(_, tree)| tree.clone()).collect());
         let anywhere = job_of(layout.take_current().into_iter().map(|(_, tree)| tree).collect());
-        let put_away = job_of(layout.take_put_away());
+        let put_away = job_of(without_repeats(layout.take_put_away()));
         let mut files = anywhere.seen_from(&here);
         if files.is_empty() {
             files = put_away.today();

@@ -129,7 +129,7 @@ impl Part {
 }
 
 /// The last state of the job in each folder that it has left, without the photos that were culled in another, and without the
-/// sidecars that were saved over there.
+/// sidecars that were saved over there. The latest state comes first.
 pub fn last_states(parts: &[Part]) -> Vec<(HistoryId, Tree)> {
     let rejects =
         BTreeSet::from_iter(parts.iter().flat_map(|part| part.rejects(parts)).map(|file| file.hash));
@@ -141,7 +141,9 @@ pub fn last_states(parts: &[Part]) -> Vec<(HistoryId, Tree)> {
         }
         Some((part.history.id, tree))
     };
-    parts.iter().filter_map(last_state).collect()
+    let mut latest_first = Vec::from_iter(parts);
+    latest_first.sort_by_key(|part| std::cmp::Reverse(part.last_changed_ms));
+    latest_first.into_iter().filter_map(last_state).collect()
 }
 
 /// The files that left with the last photos among `records` or after them, as they lay.
