@@ -119,7 +119,9 @@ fn without_repeats(mut trees: Vec<Tree>) -> Vec<Tree> {
     let mut seen = BTreeSet::new();
     for tree in &mut trees {
         tree.retain(|_, item| item.file().is_none_or(|file| !seen.contains(&key(file.hash, &file.name))));
-        seen.extend(files(tree).map(|(_, file)| key(file.hash, &file.name)));
+        // A tree with only guests is not shown, so a guest must not hide the job's own copy.
+        let at_home = files(tree).filter(|(_, file)| !file.is_guest);
+        seen.extend(at_home.map(|(_, file)| key(file.hash, &file.name)));
     }
     trees
 }
