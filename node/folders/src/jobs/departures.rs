@@ -80,7 +80,9 @@ impl<E> Departures<'_, E> {
         let is_explained = |path: &Path, file: &FileItem| {
             // Many sidecars are equal, so they need their name, too.
             let is_copy = |(_, copy): &(_, &[u8])| is_frame(path) || last_name(copy) == last_name(path);
-            let has_copy = copies.get(&file.hash).is_some_and(|copies| copies.iter().any(is_copy));
+            let mut contents = [file.hash].into_iter().chain(self.saved_over_with(path, file));
+            let has_copy =
+                contents.any(|content| copies.get(&content).is_some_and(|copies| copies.iter().any(is_copy)));
             self.seen.contains(path)
                 && file.doubt.is_none()
                 && file.other.is_none()
@@ -118,6 +120,18 @@ impl<E> Departures<'_, E> {
             }
         }
         copies
+    }
+
+    /// The contents that other studios have saved over the `own` file in their histories of the same folder. If the job has moved
+    /// before this computer saw those edits, only they are found at its new place.
+    fn saved_over_with(&self, path: &Path, own: &FileItem) -> Vec<Hash> {
+        let last_content = |history: &History| {
+            let past = self.keys.get(&history.id)?.get(path)?;
+            let mut states = past.iter().filter_map(|(_, item)| item.as_ref()?.file());
+            let has_found = states.any(|file| file.hash == own.hash && id(file) != id(own));
+            Some(past.last()?.1.as_ref()?.file()?.hash).filter(|_| has_found)
+        };
+        self.other_studios.iter().filter_map(last_content).collect()
     }
 
     /// The absent sidecars whose names are found beside a copy of their photo. They may have been edited before the other folder was

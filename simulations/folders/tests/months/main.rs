@@ -119,10 +119,14 @@ fn broken_job_law(seed: u64) -> Option<(u8, Vec<Act>)> {
 
 #[test]
 fn every_job_stays_one_shoot_wherever_it_goes() {
-    // In seed 5073 a sidecar went to the wrong one of the two shoots that had its photo. In 6023 a recovered computer moved
-    // a job with a newer export off a shared drive. In 6166 a job's link had a sidecar from before its move. In 7327 it
-    // lacked the photos that had also strayed into another job.
-    let failures = seeds(JOB_MONTHS).chain([5073, 6023, 6166, 7327]).filter_map(|seed| {
+    let regressions = [
+        5073, // A sidecar's photo is in two shoots.
+        6023, // A recovered computer moves a job with a newer export off a shared drive.
+        6166, // A job is moved, edited and put away.
+        7327, // A job is put away after its photos have also strayed into another.
+        8047, // A job is moved before this computer has seen the other one's newer export.
+    ];
+    let failures = seeds(JOB_MONTHS).chain(regressions).filter_map(|seed| {
         let (_, acts) = broken_job_law(seed)?;
         Some(format!("seed {seed}: {:?}\n  {acts:?}", jobs::play(life_of(seed), &acts)))
     });
