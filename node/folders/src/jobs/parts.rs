@@ -97,18 +97,24 @@ impl Part {
             && self.live().all(|(_, file)| later.seen.contains(&file.hash))
     }
 
-    /// Removes from `tree`, a state of the `earlier` part, the sidecars that came here afterwards and were then edited.
-    fn remove_saved_over(&self, earlier: &Self, tree: &mut Tree) {
+    /// Removes from `tree`, a state of the `earlier` part, the sidecars that came here afterwards and were then edited or culled.
+    fn remove_outdated_sidecars(&self, earlier: &Self, tree: &mut Tree) {
         let mut kept = BTreeMap::<_, BTreeSet<_>>::new();
         for (path, file) in self.put_away.iter().flat_map(files).chain(self.live()) {
             kept.entry(last_name(path)).or_default().insert(file.hash);
         }
-        let is_saved_over = |path: &Path, content: &Hash| {
-            self.at_home_ms.get(content) > earlier.at_home_ms.get(content)
-                && kept.get(last_name(path)).is_some_and(|contents| !contents.contains(content))
+        let removed = files(&self.tree).filter(|(_, file)| file.presence == Presence::Removed);
+        let removed = BTreeSet::from_iter(removed.map(|(key, file)| (last_name(path_of(key)), file.hash)));
+        let is_outdated = |path: &Path, content: Hash| {
+            let name = last_name(path);
+            let has_ended = match kept.get(name) {
+                Some(contents) => !contents.contains(&content),
+                None => removed.contains(&(name, content)),
+            };
+            has_ended && self.at_home_ms.get(&content) > earlier.at_home_ms.get(&content)
         };
         tree.retain(|path, item| {
-            is_frame(path) || !item.file().is_some_and(|file| is_saved_over(path, &file.hash))
+            is_frame(path) || !item.file().is_some_and(|file| is_outdated(path, file.hash))
         });
     }
 
@@ -129,7 +135,7 @@ impl Part {
 }
 
 /// The last state of the job in each folder that it has left, without the photos that were culled in another, and without the
-/// sidecars that were saved over there. The latest state comes first.
+/// sidecars that were saved over or culled there. The latest state comes first.
 pub fn last_states(parts: &[Part]) -> Vec<(HistoryId, Tree)> {
     let rejects =
         BTreeSet::from_iter(parts.iter().flat_map(|part| part.rejects(parts)).map(|file| file.hash));
@@ -137,7 +143,7 @@ pub fn last_states(parts: &[Part]) -> Vec<(HistoryId, Tree)> {
         let mut tree = part.put_away.clone()?;
         remove_photos(&mut tree, |content| rejects.contains(&content));
         for other in parts.iter().filter(|other| other.history.id != part.history.id) {
-            other.remove_saved_over(part, &mut tree);
+            other.remove_outdated_sidecars(part, &mut tree);
         }
         Some((part.history.id, tree))
     };

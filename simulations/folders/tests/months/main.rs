@@ -125,6 +125,7 @@ fn every_job_stays_one_shoot_wherever_it_goes() {
         6166, // A job is moved, edited and put away.
         7327, // A job is put away after its photos have also strayed into another.
         8047, // A job is moved before this computer has seen the other one's newer export.
+        9256, // A job is moved in parts, loses a photo with its sidecar, and is put away.
     ];
     let failures = seeds(JOB_MONTHS).chain(regressions).filter_map(|seed| {
         let (_, acts) = broken_job_law(seed)?;
