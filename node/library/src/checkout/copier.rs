@@ -1,6 +1,6 @@
 //! Writes the working copy while a card is read, and reads large files back behind that.
 //!
-//! It never fails the ingest. A file that it has not written is rebuilt from the pieces, and one that it has not verified is read back
+//! A staging error never fails the ingest. An unwritten file is rebuilt from the shards, and an unverified one is read back
 //! by the checkout.
 
 use std::fs::File;

@@ -1,6 +1,6 @@
 //! A restore goes shoot by shoot, and has one snapshot written at its end.
 //!
-//! That risks nothing, because the history has its files already, as missing. Any other change of the folder is written at once, with
+//! The delay is safe, because the history already lists the restored files as missing. Any other change of the folder is written at once, with
 //! the progress of the restore so far.
 
 use std::sync::atomic::Ordering;

@@ -34,7 +34,7 @@ pub(crate) struct FormerDrive {
     pub pending_files: u64,
 }
 
-/// What the watcher of a folder and commands share.
+/// The state of one folder that its watcher and commands both use.
 #[derive(Default)]
 pub struct Shared {
     pub(crate) lock: Mutex<()>,
@@ -78,7 +78,7 @@ pub struct Shared {
     pub(crate) restores: AtomicUsize,
     /// Counts the changes of its records other than by such a restore.
     pub(crate) urgent_changes: AtomicU64,
-    /// That count when the last snapshot was begun.
+    /// The value of `urgent_changes` when the last snapshot began.
     pub(crate) published_changes: AtomicU64,
     /// Counts the changes of its records.
     pub(crate) revision: AtomicU64,
