@@ -129,19 +129,41 @@ impl History {
     /// The moment that applies `changes` to `parent`, in parts of at most `most_bytes`. It comes after every branch.
     pub fn next(
         &self,
-        mut parent: u64,
+        parent: u64,
         changes: Vec<Change>,
         time_ms: u64,
         pins: u64,
         most_bytes: usize,
     ) -> Vec<Moment> {
+        self.chain(parent, parts(changes, most_bytes), time_ms, pins, false)
+    }
+
+    /// The same for a moment whose further changes follow later. It does not count until [`Self::next`] has ended it.
+    pub fn next_parts(
+        &self,
+        parent: u64,
+        changes: Vec<Change>,
+        time_ms: u64,
+        most_bytes: usize,
+    ) -> Vec<Moment> {
+        self.chain(parent, parts(changes, most_bytes), time_ms, 0, true)
+    }
+
+    fn chain(
+        &self,
+        mut parent: u64,
+        parts: Vec<Vec<Change>>,
+        time_ms: u64,
+        pins: u64,
+        has_more: bool,
+    ) -> Vec<Moment> {
         let Self { subject, began_ms, follows, has_jobs, .. } = *self;
         let first = self.moments.last().map_or(0, |last| last.number()) + 1;
-        let parts = parts(changes, most_bytes);
         let last = first + parts.len() as u64 - 1;
         let moment = |(number, changes)| {
             let ancestry = subject.is_folder().then_some(Ancestry { hash: 0, parent, follows, has_jobs });
-            let (folder, continued) = (self.folder.clone(), number < last);
+            let folder = self.folder.clone();
+            let continued = has_more || number < last;
             let moment =
                 Moment { subject, folder, began_ms, number, time_ms, continued, pins, changes, ancestry }
                     .hashed();

@@ -10,7 +10,7 @@ const REEL_PARENTS: [&[u8]; 2] = [b"CRM", b"XFVC"];
 /// CinemaDNG numbers its frames with this many digits. Photographers' renaming presets use fewer.
 const FRAME_DIGITS: usize = 6;
 /// Blackmagic cameras keep proxies in this folder beside the clips.
-const PROXIES: &[u8] = b"Proxy/";
+pub(super) const PROXIES: &[u8] = b"Proxy/";
 
 /// The clips among the files of one shoot.
 #[derive(Debug, Default)]

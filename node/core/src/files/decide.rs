@@ -374,6 +374,6 @@ pub(super) fn is_frame(name: &[u8]) -> bool {
     Rank::of(name) < Rank::Sidecar
 }
 
-fn is_numbered(name: &[u8]) -> bool {
+pub(super) fn is_numbered(name: &[u8]) -> bool {
     !is_litter(name) && InStructure::of(name).is_none()
 }

@@ -24,6 +24,7 @@ mod decide;
 mod endings;
 mod evidence;
 mod guessed;
+mod loading;
 mod moving;
 mod naming;
 mod parallel;
@@ -31,6 +32,7 @@ pub mod proof;
 mod readings;
 mod released;
 mod sameness;
+pub mod sections;
 mod shelf;
 pub mod structure;
 #[cfg(test)]

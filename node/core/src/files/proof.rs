@@ -133,7 +133,9 @@ impl Shelf {
         let names: Vec<&[u8]> = stem.split(|byte| *byte == b'/').collect();
         let last = names.len() - 1;
         let mut above = (0..last).map(|depth| [&names[..depth], &names[last..]].concat().join(&b'/'));
-        above.any(|stem| self.further.contains_key(&stem) || picture(&stem).is_some_and(is_several))
+        // Those folders may be in another section.
+        (self.is_section && last > 0)
+            || above.any(|stem| self.further.contains_key(&stem) || picture(&stem).is_some_and(is_several))
     }
 }
 

@@ -6,9 +6,8 @@ use safelight_proto::catalog::{Counts, Entry, Identity, Repeat, Taken};
 use safelight_proto::id::{FileId, Hash};
 
 use super::endings::{Rank, split, with_mark};
-use super::released::guess;
 use super::traits::Traits;
-use super::{Clock, FileList, Place, ingests};
+use super::{Clock, Place};
 
 /// The writer of versions that nobody recorded.
 pub(super) const UNRECORDED: u64 = 0;
@@ -89,6 +88,8 @@ pub struct Shelf {
     /// Numbers that are kept for photos of the ingest under way, by source and stem.
     pub(super) reserved: BTreeMap<(Option<u64>, Vec<u8>), u32>,
     pub(super) highest_number: u32,
+    /// The shoot has further files, in other folders. See [`super::sections`].
+    pub(super) is_section: bool,
 }
 
 impl<'a> Arrival<'a> {
@@ -182,45 +183,6 @@ impl File {
 }
 
 impl Shelf {
-    pub fn of(lists: &[FileList<'_>], clock: Clock<'_>) -> Self {
-        Self::until(lists, u64::MAX, clock)
-    }
-
-    /// Without the entries that were taken in after a time, in milliseconds since 1970.
-    pub fn until(lists: &[FileList<'_>], time_ms: u64, clock: Clock<'_>) -> Self {
-        let is_released = |list: &usize| {
-            let catalog = lists[*list].catalog;
-            catalog
-                .entries
-                .iter()
-                .all(|entry| entry.details.source.is_none() && entry.details.identity.is_none())
-                && catalog.repeats.iter().all(|repeat| repeat.source.is_none() && repeat.identity.is_none())
-        };
-        let (mut shelf, ingests) = (Self::default(), ingests(lists));
-        let (released, later) =
-            ingests.split_at(ingests.iter().take_while(|ingest| ingest.iter().all(is_released)).count());
-        let arrival = |(list, at): Place| {
-            let FileList { catalog, hidden, .. } = lists[list];
-            let entry = &catalog.entries[at as usize];
-            let arrival = Arrival::of_entry(entry, (list, at), entry.ingested_ms(catalog), clock);
-            Arrival { is_hidden: hidden.is_some_and(|hidden| hidden.contains(&at)), ..arrival }
-        };
-        shelf.put_guessed(guess(lists, released), &arrival);
-        for ingest in later {
-            let mut arrivals = Vec::new();
-            for list in ingest {
-                let catalog = lists[*list].catalog;
-                arrivals.extend((0..catalog.entries.len() as u32).map(|at| arrival((*list, at))));
-                arrivals.extend(
-                    catalog.repeats.iter().map(|repeat| Arrival::of_repeat(repeat, catalog.ingested_ms)),
-                );
-            }
-            arrivals.retain(|arrival| arrival.ingested_ms <= time_ms);
-            shelf.read(&arrivals);
-        }
-        shelf
-    }
-
     /// The most original file of a photo, or its first.
     pub(super) fn leader(&self, photo: usize) -> &File {
         &self.files[self.photos[photo].files[0]]
@@ -347,7 +309,7 @@ impl Shelf {
 
     /// A shoot of which all was deleted counts from 1 again.
     pub(super) fn restart_numbers(&mut self) {
-        if self.reserved.is_empty() && self.files.iter().all(File::is_hidden) {
+        if !self.is_section && self.reserved.is_empty() && self.files.iter().all(File::is_hidden) {
             (self.numbers, self.highest_number) = Default::default();
         }
     }

@@ -1,5 +1,7 @@
 //! The laws, on drawn stories, and the scenes that led to them.
 
+mod sections;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
@@ -38,6 +40,10 @@ struct Shoot(Vec<(Catalog, BTreeSet<u32>)>);
 
 impl Shoot {
     fn shelf(&self) -> Shelf {
+        Shelf::of(&self.lists(), &clock)
+    }
+
+    fn lists(&self) -> Vec<FileList<'_>> {
         let lists = (0u8..).zip(&self.0).map(|(at, (catalog, hidden))| FileList {
             roll: RollId([at; 32]),
             catalog,
@@ -45,7 +51,7 @@ impl Shoot {
             deleted: None,
             hidden: Some(hidden),
         });
-        Shelf::of(&lists.collect::<Vec<_>>(), &clock)
+        lists.collect()
     }
 
     /// Without a writer nothing is recorded, as on a vault.
@@ -332,10 +338,16 @@ fn acts() -> impl Strategy<Value = Vec<Act>> {
 }
 
 fn play(shoot: &mut Shoot, act: &Act) {
+    play_in("", shoot, act);
+}
+
+fn play_in(folder: &str, shoot: &mut Shoot, act: &Act) {
     let entries = |source, files: &[(usize, u8)]| -> Vec<Entry> {
         files
             .iter()
-            .map(|(path, content)| entry(PATHS[*path], &format!("{path} {content}"), Some(source)))
+            .map(|(path, content)| {
+                entry(&format!("{folder}{}", PATHS[*path]), &format!("{path} {content}"), Some(source))
+            })
             .collect()
     };
     let shown = shoot.shown();

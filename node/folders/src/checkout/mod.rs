@@ -184,6 +184,7 @@ fn present(
 ) -> Result<Present, Refusal> {
     let stat = match (scan.found.get(path), wish) {
         _ if scan.is_unseen(path) => return Err(Refusal::Unseen),
+        (None, _) if scan.omitted.has_path(path) => return Err(Refusal::Taken),
         (None, _) | (Some(Found::Folder(_)), Wish::Put(Item::Folder(_))) => return Ok(Present::Nothing),
         (Some(Found::File(stat)), _) => *stat,
         (Some(Found::Folder(_)), _) if is_forced => return Ok(Present::Folder),

@@ -18,7 +18,7 @@ use crate::tree::{
     Path, ancestors, bare, files, is_frame, is_tombstone, join, last_name, package, parent, path_of,
 };
 
-/// The scan has to keep the folders of the job's records, and those that get a wish.
+/// The scan has to keep the folders of the job's records, and those that get a wish. It may omit the files that [`Job::needs`] refuses.
 pub fn follow(scan: &Scan, job: &Job, rules: NameRules, facts: &dyn Facts) -> Wanted {
     let occupied = scan.found.keys().chain(scan.recorded.keys().filter(|key| !is_tombstone(key)));
     let mut placer = Placer {
@@ -215,6 +215,10 @@ impl Placer<'_> {
         file.lineage.is_empty() && self.scan.record(path).is_some_and(is_same) && self.lies_at(path, file)
     }
 
+    fn is_taken(&self, stem: &[u8]) -> bool {
+        self.taken_stems.contains(&caseless(stem)) || self.scan.omitted.has_stem(stem)
+    }
+
     /// The stem for a group of which nothing is here.
     fn claim(&mut self, stem: &[u8], first: &Offer, is_from_folder: bool) -> Path {
         let held = self.paths.rules.held_path(&[stem, b".x"].concat());
@@ -223,13 +227,12 @@ impl Placer<'_> {
         // A file may be named like a folder beside it.
         let is_folder_name =
             self.scan.found.contains_key(stem) && !is_frame(&path) && package(&path).is_none();
-        if is_from_folder && (is_folder_name || !self.taken_stems.contains(&caseless(stem))) {
+        if is_from_folder && (is_folder_name || !self.is_taken(stem)) {
             return stem.to_vec();
         }
         let mut stems = std::mem::take(&mut self.stems);
         let given = stems.claim(stem, |stem| {
-            !self.taken_stems.contains(&caseless(stem))
-                || self.lies_at(&[stem, &first.ending].concat(), &first.file)
+            !self.is_taken(stem) || self.lies_at(&[stem, &first.ending].concat(), &first.file)
         });
         self.stems = stems;
         if is_from_folder && given != stem {
@@ -272,7 +275,7 @@ impl Placer<'_> {
 
     /// Whether a package can have this stem: it is free, or has a part of the package already.
     fn has_room(&self, stem: &[u8], offers: &[&Offer]) -> bool {
-        let is_free = self.paths.rules.held_path(stem) == stem && !self.taken_stems.contains(&caseless(stem));
+        let is_free = self.paths.rules.held_path(stem) == stem && !self.is_taken(stem);
         is_free || offers.iter().any(|offer| self.scan.record(&[stem, &offer.ending].concat()).is_some())
     }
 

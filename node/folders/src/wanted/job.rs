@@ -135,6 +135,14 @@ impl Job {
         }
     }
 
+    /// Tells the unchanged files whose records [`follow`](super::follow) depends on. Of the others it needs only the names.
+    pub fn needs(&self) -> impl Fn(&[u8], &FileItem) -> bool + use<> {
+        let paths = BTreeSet::from_iter(self.own.keys().map(|key| path_of(key).to_vec()));
+        let contents =
+            BTreeSet::from_iter(self.sources.iter().flat_map(Source::offers).map(|offer| offer.file.hash));
+        move |path, file| contents.contains(&file.hash) || paths.contains(path)
+    }
+
     /// Its files as they are now, with their paths: without the rejects, and without copies that are behind. Empty where no
     /// folder has the job.
     pub fn today(&self) -> Vec<(Path, &FileItem)> {

@@ -17,7 +17,7 @@ pub use self::records::{accept, accept_moves, doubt_again, on_another_drive, rev
 pub use self::restore::restore;
 use crate::checkout::{Wanted, Wish};
 use crate::names::{NameRules, beside};
-use crate::scan::Scan;
+use crate::scan::{Omitted, Scan};
 use crate::tree::{Path, bare, files, on_disk};
 
 /// Says which records a person means.
@@ -34,6 +34,7 @@ pub fn take_out(scan: &Scan, chosen: Chosen<'_>) -> Wanted {
 struct FreePaths {
     rules: NameRules,
     taken: BTreeSet<Path>,
+    omitted: Omitted,
 }
 
 impl FreePaths {
@@ -41,11 +42,14 @@ impl FreePaths {
         Self {
             rules,
             taken: scan.found.keys().chain(scan.recorded.keys()).map(|path| rules.key(path)).collect(),
+            omitted: scan.omitted.clone(),
         }
     }
 
     fn claim(&mut self, path: &[u8]) -> Path {
-        beside(&self.rules.held_path(path), |path| self.taken.insert(self.rules.key(path)))
+        beside(&self.rules.held_path(path), |path| {
+            !self.omitted.has_path(path) && self.taken.insert(self.rules.key(path))
+        })
     }
 
     /// Gives a missing or freed file another path, and leaves its own to the occupant.

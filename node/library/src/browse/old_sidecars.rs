@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use safelight_common::{Failure, blocking};
-use safelight_proto::catalog::{Catalog, Entry, Marks};
+use safelight_proto::catalog::{Entry, Marks};
 use safelight_proto::id::RollId;
 
 use crate::context::Library;
-use crate::listing::{Listed, Place};
+use crate::listing::{Listed, Lists, Place};
 use crate::media::examiner;
 use crate::restore::files::parts;
 use crate::restore::slices::Slice;
@@ -40,10 +40,14 @@ fn load(library: &Library, roll: RollId) -> Cached {
 }
 
 /// Adds the cached marks to the entries. Blocks.
-pub fn apply(library: &Library, lists: &mut [(RollId, Catalog)]) {
-    for (roll, catalog) in lists.iter_mut().filter(|(_, catalog)| catalog.entries.iter().any(is_unread)) {
-        for (place, marks) in load(library, *roll) {
-            if let Some(entry) = catalog.entries.get_mut(place as usize) {
+pub fn apply(library: &Library, lists: &mut Lists) {
+    for (roll, entries) in lists.entries_mut() {
+        if !entries.iter().any(|(_, entry)| is_unread(entry)) {
+            continue;
+        }
+        let mut cached = load(library, roll);
+        for (place, entry) in entries {
+            if let Some(marks) = cached.remove(&place) {
                 entry.details.marks =
                     marks.map(|(stars, label, keywords)| Box::new(Marks { stars, label, keywords }));
             }

@@ -18,7 +18,7 @@ use safelight_proto::id::Hash;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
-use super::staging::{PATIENCE, Staging};
+use super::staging::{HANG_TIMEOUT, Staging};
 
 /// Chunks, of a MiB at most, that wait to be written.
 const QUEUED: usize = 16;
@@ -97,7 +97,7 @@ impl Copier {
 
     fn send(&mut self, order: impl FnOnce() -> Order) {
         let Some((orders, staging)) = &self.writer else { return };
-        if Handle::current().block_on(orders.send_timeout(order(), PATIENCE)).is_err() {
+        if Handle::current().block_on(orders.send_timeout(order(), HANG_TIMEOUT)).is_err() {
             staging.hangs.store(!orders.is_closed(), Ordering::Relaxed);
             self.writer = None;
         }

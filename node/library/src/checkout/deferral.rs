@@ -33,6 +33,7 @@ impl Drop for Deferral {
         let folder = &self.checkout.mounted.folder;
         folder.shared.urgent_changes.fetch_add(1, Ordering::Relaxed);
         folder.shared.restores.fetch_sub(1, Ordering::Relaxed);
+        folder.shared.wake.notify_one();
         folder.library.watches.recorded.raise();
     }
 }

@@ -12,7 +12,7 @@ use safelight_engine::settings::working_folder;
 use safelight_folders::exclude::Exclusions;
 use safelight_folders::lineage::Author;
 use safelight_folders::names::NameRules;
-use safelight_folders::scan::{Scan, Scope, scan};
+use safelight_folders::scan::{Keep, Scan, Scope, scan};
 use safelight_folders::tree::{Edits, parent};
 use safelight_folders::wanted::on_another_drive;
 use safelight_folders::whereabouts::{DriveId, Identity, Sameness};
@@ -34,6 +34,9 @@ use crate::watches::{FormerDrive, Shared, WatchSettings, WatchTarget};
 
 /// When a folder was last seen is written down once an hour.
 pub(crate) const SEEN_MS: u64 = 3600 * 1000;
+
+/// See [`Scope::large_folder`]. No folder of a card has more files.
+const LARGE_FOLDER: usize = 10_000;
 
 /// Folders in a folder; `None` for all.
 pub type Within = Option<BTreeSet<Vec<u8>>>;
@@ -241,7 +244,7 @@ impl Folder {
             self.shared.former_drive.lock().get_or_insert(FormerDrive { place, pending_files });
         }
         if identity != Identity::Same {
-            self.change(&on_another_drive(&mounted.scan(&None, false)?), note_place)?;
+            self.change(&on_another_drive(&mounted.scan(&None, Keep::Undecided)?), note_place)?;
         } else if (has_returned || last.as_ref() != Some(&mounted.place))
             && !self.library.engine.home.is_full()
         {
@@ -310,17 +313,20 @@ impl Folder {
 }
 
 impl Mounted {
-    pub fn scan(&self, within: &Within, keeps_all: bool) -> Result<Scan, Failure> {
+    pub fn scan(&self, within: &Within, keep: Keep<'_>) -> Result<Scan, Failure> {
         let lacking = self.folder.shared.lacking.lock().clone();
         let scope = Scope {
             folders: within.as_ref(),
-            keeps_all,
+            keep,
+            large_folder: LARGE_FOLDER,
             exclusions: &self.exclusions,
             lost: &lacking.lost,
             deleted: &lacking.deleted,
             now_ms: wall_millis(),
         };
-        let scan = scan(&self.drive, |path| self.folder.store().recorded_in(self.folder.id, path), &scope)?;
+        let store = self.folder.store();
+        let scan =
+            scan(&self.drive, |path, wanted| store.some_recorded_in(self.folder.id, path, wanted), &scope)?;
         // A drive that left during the scan has looked emptied.
         self.still_there().map(|()| scan)
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use safelight_common::Failure;
+use safelight_common::{Failure, blocking};
 use safelight_core::files::is_litter;
 use safelight_core::files::proof::Proof;
 use safelight_folders::jobs::layout::Layout;
@@ -19,12 +19,13 @@ use super::account::CopiedDoc;
 use super::error::WorkingError;
 use super::folder::Folder;
 use super::origins::history_path;
-use super::staging::PATIENCE;
-use super::{Checkout, Manner};
+use super::staging::HANG_TIMEOUT;
+use super::{Checkout, Manner, Want};
 use crate::catalogs::wait_for_catalogs;
 use crate::context::Library;
 use crate::layout::{members_of, read_layout};
 use crate::listing::kind::Kind;
+use crate::listing::sections::Sections;
 use crate::listing::{Listed, Listing, shown};
 use crate::naming::Rules;
 use crate::shoots::{ShootView, shoot_called, title};
@@ -54,48 +55,72 @@ impl Checkout {
             // Without the lock, which a long checkout may hold: that must not keep a card waiting.
             let mounted = folder.with(|folder| folder.as_last_found()).await?;
             let top = mounted.drive.top.clone();
-            if safelight_common::blocking(move || sources.iter().all(|source| real(source).starts_with(&top)))
-                .await
-            {
+            if blocking(move || sources.iter().all(|source| real(source).starts_with(&top))).await {
                 return Ok(None);
             }
             let mut checkout =
                 Self { mounted, staging: None, manner: Manner::Asked, reporter: reporter.clone() };
             checkout.staging().await.map(|_| Some(checkout))
         };
-        tokio::time::timeout(PATIENCE, begin)
+        tokio::time::timeout(HANG_TIMEOUT, begin)
             .await
             .unwrap_or(Err(WorkingError::FolderHangs.into()))
             .transpose()
     }
 
     pub async fn bring(&self, shoot: &str, part: Part, rules: Rules) -> CopiedDoc {
-        let (folder, engine) = (&self.mounted.folder, &self.mounted.folder.library.engine);
+        let engine = &self.mounted.folder.library.engine;
         let brought = async {
             let Some(shoot) = shoot_called(engine, shoot).await? else { return Ok(CopiedDoc::default()) };
-            let listing =
-                Listing::of(engine, &shoot, wait_for_catalogs(engine, &shoot.rolls, &self.reporter).await?)
-                    .await?;
-            let members = members_of(engine, &shoot, &listing).await?;
-            let is_card = matches!(part, Part::Card(_));
-            let mut job =
-                folder.with(move |folder| job_of(folder, &shoot, &listing, members, &part, &rules)).await?;
             let mut copied = CopiedDoc::default();
-            while let Some(first) = is_card.then(|| split_off_first_files(&mut job)).flatten() {
-                copied.append(self.follow(first).await?);
+            let Part::Card(contents) = part else {
+                let lists = wait_for_catalogs(engine, &shoot.rolls, &self.reporter).await?;
+                let listing = Listing::of(engine, &shoot, lists).await?;
+                return self.follow(self.job(&shoot, listing, part, &rules).await?).await;
+            };
+            let mut sections = Sections::of(engine, &shoot).await?;
+            if !sections.is_complete {
+                wait_for_catalogs(engine, &shoot.rolls, &self.reporter).await?;
+                sections = Sections::of(engine, &shoot).await?;
             }
-            copied.append(self.follow(job).await?);
+            while let Some(lists) = sections.next().await? {
+                let hashes = lists.lists.iter().flat_map(|(_, list)| &list.entries).map(|entry| entry.hash);
+                let of_card = HashSet::from_iter(hashes.filter(|hash| contents.contains(hash)));
+                if of_card.is_empty() {
+                    continue;
+                }
+                let listing = blocking(move || lists.listing()).await;
+                let mut job = self.job(&shoot, listing, Part::Card(of_card), &rules).await?;
+                while let Some(first) = split_off_first_files(&mut job) {
+                    copied.append(self.follow(first).await?);
+                }
+                copied.append(self.follow(job).await?);
+            }
             Ok(copied)
         };
         brought.await.unwrap_or_else(CopiedDoc::failed)
     }
 
+    async fn job(
+        &self,
+        shoot: &ShootView,
+        listing: Listing,
+        part: Part,
+        rules: &Rules,
+    ) -> Result<Job, Failure> {
+        let folder = &self.mounted.folder;
+        let members = members_of(&folder.library.engine, shoot, &listing).await?;
+        let shoot = shoot.clone();
+        let rules = rules.clone();
+        folder.with(move |folder| job_of(folder, &shoot, &listing, members, &part, &rules)).await
+    }
+
     async fn follow(&self, job: Job) -> Result<CopiedDoc, Failure> {
         let stems = job.sources.iter().flat_map(|source| &source.groups).map(|(stem, _)| stem);
         let within: BTreeSet<_> = job.own.keys().chain(stems).map(|path| parent(path).to_vec()).collect();
-        let done = self
-            .run(Some(within), Box::new(move |scan, rules, facts| follow(scan, &job, rules, facts)))
-            .await?;
+        let needs = Box::new(job.needs());
+        let want: Want = Box::new(move |scan, rules, facts| follow(scan, &job, rules, facts));
+        let done = self.run_with(Some(within), Some(needs), want).await?;
         Ok(done.document(&self.mounted.drive, &self.reporter))
     }
 }
@@ -125,7 +150,8 @@ fn job_of(
     let engine = &folder.library.engine;
     let listed = Vec::from_iter(listing.files(shown(shoot)));
     let own = folder.recorded(|_, item| {
-        members.has_item(item) || item.file().is_some_and(|file| members.is_named_by(file))
+        members.has_item(item)
+            || item.file().is_some_and(|file| members.is_named_by(file) && listing.covers(&file.name))
     })?;
     let mut layout = if matches!(part, Part::Card(_)) {
         Layout::default()

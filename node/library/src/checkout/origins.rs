@@ -100,12 +100,12 @@ pub fn inherited_damage(store: &Store, mut follows: Option<(HistoryId, u64)>) ->
     while let Some((id, moment)) = follows {
         // This only feeds a notice, so an unreadable older history must not stop the restore.
         let mut earlier = store
-            .tree(id, moment)
+            .part_of_tree(id, moment, |_| true, |item| item.file().is_some_and(looks_damaged))
             .inspect_err(
                 |error| tracing::warn!(%error, "an earlier history cannot be checked for damaged saves"),
             )
             .unwrap_or_default();
-        earlier.retain(|path, item| item.file().is_some_and(looks_damaged) && !damaged.contains_key(path));
+        earlier.retain(|path, _| !damaged.contains_key(path));
         damaged.extend(earlier);
         follows =
             unvisited.extract_if(.., |history| history.id == id).next().and_then(|history| history.follows);

@@ -48,7 +48,7 @@ impl Folder {
         let is_wanted = |item: &Item| item.file().is_some_and(|file| contents.contains(&file.hash));
         let Some((history, _)) = self.state()?.head else { return self.recorded(|_, item| is_wanted(item)) };
         // A change is indexed before it counts as published, so in this order none is missed.
-        let unpublished = self.store().unpublished(self.id)?;
+        let unpublished = self.store().unpublished(self.id, usize::MAX)?;
         let indexed = self.store().keys_with(contents)?.remove(&HistoryId(history)).unwrap_or_default();
         let keys = indexed.keys().chain(unpublished.iter().map(|(key, _)| key));
         let mut tree = self.store().recorded_at(self.id, &Vec::from_iter(keys.map(Vec::as_slice)))?;

@@ -15,7 +15,7 @@ use safelight_proto::id::Hash;
 use crate::destination::random_name;
 
 /// A working folder that takes nothing for this long does not hold up the backup any longer.
-pub const PATIENCE: Duration = Duration::from_secs(30);
+pub const HANG_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Makes `folder` a working folder, even if it is empty and another one was at its path.
 pub fn mark(folder: &Path) -> io::Result<()> {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use safelight_common::{Content, Failure, blocking};
 use safelight_folders::checkout::{Present, Refusal, Wish};
 use safelight_folders::jobs::shoots::Holder;
-use safelight_folders::scan::Scan;
+use safelight_folders::scan::{Keep, Scan};
 use safelight_folders::tree::{
     Path, Tree, file_at, files, is_tombstone, on_disk, package, parent, published,
 };
@@ -78,7 +78,7 @@ pub async fn go_back(
         )
         .await;
     let mounted = checkout.mounted.clone();
-    let scan = blocking(move || mounted.scan(&None, false)).await?;
+    let scan = blocking(move || mounted.scan(&None, Keep::Undecided)).await?;
     // Its editor would go on with photos that are no longer where it knows them.
     for catalog in scan.locks.iter().filter(|path| chosen(path, &Item::LeftOut)) {
         let within = parent(catalog).to_vec();

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use safelight_common::{Content, Failure, wall_millis};
 use safelight_folders::disk::Stat;
 use safelight_folders::exclude::Exclusions;
+use safelight_folders::scan::Keep;
 use safelight_folders::settling::{Reading, Settling};
 use safelight_folders::snapshot::{Context, snapshot};
 use safelight_folders::tree::join;
@@ -42,7 +43,7 @@ pub async fn record_import(
                 (Exclusions::new(&["!*".into()]).unwrap_or_default(), None);
             mounted.drive.joins_logs = false;
             let _alone = folder.lock();
-            let scan = mounted.scan(&None, false)?;
+            let scan = mounted.scan(&None, Keep::Undecided)?;
             let mut settling = Settling::default();
             settling.observe(&scan, 0, 0);
             settling.0.values_mut().for_each(|pending| pending.has_failed = true);

@@ -1,7 +1,7 @@
 //! The two answers to the question about missing files: put them back, or do without. After a recovery all files are missing.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use safelight_common::units::{quoted, sample};
@@ -9,7 +9,7 @@ use safelight_common::{Failure, Reporter, Step, notice};
 use safelight_core::files::Rank;
 use safelight_folders::jobs::shoots::Members;
 use safelight_folders::tree::{
-    Path, Tree, is_leaving, is_missing, is_within, on_disk, package, parent, path_of,
+    Path, Tree, is_leaving, is_missing, is_within, looks_damaged, on_disk, package, parent, path_of,
 };
 use safelight_folders::wanted::{accept, doubt_again, restore, revive, undo_damage};
 use safelight_proto::id::HistoryId;
@@ -33,27 +33,24 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
     let folder = &checkout.mounted.folder;
     let held = folder.shared.held.lock().clone();
     let noise = Vec::from_iter(held.iter().filter(|path| chosen(path, &Item::LeftOut)).cloned());
-    let absent = folder
-        .with(move |folder| {
-            folder.recorded(|path, item| {
-                (is_absent(item) || item.file().is_some_and(is_leaving)) && chosen(path, item)
-            })
-        })
-        .await?;
+    let damaged = Arc::new(folder.with(inherited).await?);
+    let inherited = Arc::clone(&damaged);
+    let first = first.to_vec();
+    let absent = folder.with(move |folder| Absent::read(folder, &chosen, &first, &inherited)).await?;
     if let Some(alarm) = Alarm::of(folder.store(), &folder.path) {
         tell_of_alarm(checkout, alarm.last_good).await?;
     }
-    let damaged = folder.with(inherited).await?;
-    tell_of_damaged(&absent, &damaged, &checkout.reporter);
-    tell_of_rival_catalogs(&absent, checkout);
-    let turns = Vec::from_iter(turns(&absent, noise, first).into_values());
-    let has_old_copy = absent.values().any(is_old_copy);
-    let litter = absent.into_iter().filter(|(_, item)| *item == Item::Awaited(Item::LeftOut.into()));
-    let litter = Vec::from_iter(litter.map(|(path, _)| text(&path)));
+    tell_of_damaged(&absent.remarkable, &damaged, &checkout.reporter);
+    tell_of_rival_catalogs(&absent.remarkable, checkout);
+    let has_old_copy = absent.remarkable.values().any(is_old_copy);
+    let litter = absent.remarkable.iter().filter(|(_, item)| is_litter(item));
+    let litter = Vec::from_iter(litter.map(|(path, _)| text(path)));
+    let turns = absent.into_turns(noise);
     let mut refilled = Refilled::default();
     let mut sorted = Sorted::default();
     let deferral = Deferral::begin(checkout);
     for paths in turns.into_iter().take_while(|_| !checkout.reporter.is_cancelled()) {
+        let paths = BTreeSet::from_iter(paths);
         let (within, held) = (paths.iter().map(|path| parent(path).to_vec()).collect(), &held & &paths);
         match deferral
             .checkout
@@ -107,38 +104,84 @@ fn is_old_copy(item: &Item) -> bool {
     doubt.is_some_and(|doubt| doubt.kind == Suspicion::Older && doubt.since_ms > 0)
 }
 
+fn is_litter(item: &Item) -> bool {
+    matches!(item, Item::Awaited(awaited) if **awaited == Item::LeftOut)
+}
+
 /// What comes back together, in its order.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Turn<'a> {
+enum Turn {
     /// It leaves first. Once its victims are back, the watcher would take it for new work.
     Noise,
-    First(usize, &'a str),
+    First(usize, String),
     Packages,
-    /// By the date of its newest file.
-    Shoot(Reverse<i64>, &'a str),
+    Shoot(String),
     FoldersAndLinks,
 }
 
-fn turns<'a>(absent: &'a Tree, noise: Vec<Path>, first: &[Members]) -> BTreeMap<Turn<'a>, BTreeSet<Path>> {
-    let mut newest: BTreeMap<&str, i64> = BTreeMap::new();
-    for file in absent.values().filter_map(Item::file) {
-        let date = newest.entry(&file.shoot).or_default();
-        *date = file.modified_ns.max(*date);
+/// The files that are to come back. Of most only the path is kept, since they may be the whole library.
+#[derive(Default)]
+struct Absent {
+    turns: BTreeMap<Turn, Vec<Path>>,
+    /// The date of each shoot's newest file.
+    newest: BTreeMap<String, i64>,
+    /// The records that the owner may have to be told of.
+    remarkable: Tree,
+}
+
+impl Absent {
+    /// Blocks.
+    fn read(folder: &Folder, chosen: &Chosen, first: &[Members], damaged: &Tree) -> Result<Self, Failure> {
+        let mut absent = Self::default();
+        absent.remarkable = folder.recorded(|path, item| {
+            if !((is_absent(item) || item.file().is_some_and(is_leaving)) && chosen(path, item)) {
+                return false;
+            }
+            absent.add(path, item, first);
+            item.file().is_some_and(looks_damaged)
+                || damaged.contains_key(path)
+                || package(path).is_some()
+                || is_old_copy(item)
+                || is_litter(item)
+        })?;
+        Ok(absent)
     }
-    let mut turns: BTreeMap<Turn<'a>, BTreeSet<Path>> = BTreeMap::new();
-    for path in absent.keys().cloned().chain(noise) {
-        let turn = match absent.get(&path).map(Item::file) {
-            _ if package(&path).is_some() => Turn::Packages,
-            None => Turn::Noise,
-            Some(None) => Turn::FoldersAndLinks,
-            Some(Some(file)) => match first.iter().position(|shoot| shoot.has(file)) {
-                Some(place) => Turn::First(place, &file.shoot),
-                None => Turn::Shoot(Reverse(newest[file.shoot.as_str()]), &file.shoot),
+
+    fn add(&mut self, path: &[u8], item: &Item, first: &[Members]) {
+        if let Some(file) = item.file() {
+            let date = self.newest.entry(file.shoot.clone()).or_default();
+            *date = file.modified_ns.max(*date);
+        }
+        let turn = match item.file() {
+            _ if package(path).is_some() => Turn::Packages,
+            None => Turn::FoldersAndLinks,
+            Some(file) => match first.iter().position(|shoot| shoot.has(file)) {
+                Some(place) => Turn::First(place, file.shoot.clone()),
+                None => Turn::Shoot(file.shoot.clone()),
             },
         };
-        turns.entry(turn).or_default().insert(path);
+        self.turns.entry(turn).or_default().push(path.to_vec());
     }
-    turns
+
+    /// The paths of each turn, with the newest shoots first.
+    fn into_turns(mut self, noise: Vec<Path>) -> Vec<Vec<Path>> {
+        let mut noise = BTreeSet::from_iter(noise);
+        for path in self.turns.values().flatten() {
+            noise.remove(path);
+        }
+        for path in noise {
+            let turn = if package(&path).is_some() { Turn::Packages } else { Turn::Noise };
+            self.turns.entry(turn).or_default().push(path);
+        }
+        let mut turns = Vec::from_iter(self.turns);
+        turns.sort_by(|(one, _), (other, _)| match (one, other) {
+            (Turn::Shoot(one), Turn::Shoot(other)) => {
+                self.newest[other].cmp(&self.newest[one]).then(one.cmp(other))
+            }
+            _ => one.cmp(other),
+        });
+        turns.into_iter().map(|(_, paths)| paths).collect()
+    }
 }
 
 /// Also names what has changed around that time in formats whose damage cannot be told from an edit.

@@ -17,8 +17,8 @@ use crate::media::examiner;
 use crate::naming::of_camera;
 use crate::spelling;
 
-/// More children than this would gain nothing on any card reader.
-const MAX_EXAMINERS: usize = 16;
+/// With this many children, the thread that reads the card sets the pace even for JPEGs.
+const MAX_EXAMINERS: usize = 32;
 
 pub struct Description {
     pub details: Details,

@@ -130,7 +130,7 @@ impl Worker {
         let Some(known) = known.filter(|known| known.listed > Listed::Elsewhere || file.bytes > 0) else {
             return Ok(false);
         };
-        let listed = if self.beside.is_anothers(source) || self.is_of_further_card(source, &hash) {
+        let listed = if self.beside.is_anothers(source) || self.is_of_further_card(source, &hash)? {
             Listed::Elsewhere
         } else {
             known.listed
@@ -250,7 +250,11 @@ impl Worker {
         }
         let is_card = self.options.is_card;
         let id = reading_id(source, file, is_card);
-        let mismatch = if is_card { self.shelf()?.and_then(|shelf| shelf.mismatch(file)) } else { None };
+        let mismatch = if is_card {
+            self.shelf(source.name_bytes())?.and_then(|shelf| shelf.mismatch(file))
+        } else {
+            None
+        };
         let differs = (mismatch == Some(Mismatch::OtherReading)).then_some(Suspicion::Differs);
         let tally = &mut self.batch.tally;
         match damage.map(Suspicion::Damaged).or(differs) {

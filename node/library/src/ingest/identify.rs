@@ -15,12 +15,14 @@ use safelight_proto::catalog::Catalog;
 use safelight_proto::id::{Hash, NodeId};
 use walkdir::WalkDir;
 
+use super::batch::Batch;
+use super::open_shelf::OpenShelf;
 use super::options::Options;
 use super::preview::glance;
 use super::survey::{Found, Source, sources_except};
 use super::worker::Worker;
+use crate::listing::clock_of;
 use crate::listing::kind::Kind;
-use crate::listing::{Lists, clock_of};
 
 /// The top folder of a card has no date. Systems then tell 1970, or the first day of 1980.
 const NO_DATE_SECONDS: u64 = (10 * 365 + 4) * 86_400;
@@ -28,7 +30,7 @@ const NO_DATE_SECONDS: u64 = (10 * 365 + 4) * 86_400;
 #[derive(Default)]
 pub struct Identifier {
     /// The shoot's files, once they were needed.
-    shelf: Option<Shelf>,
+    shelf: Option<OpenShelf>,
     /// For each video card, by its source and its root there: its root in the shoot, and its folder.
     cards: BTreeMap<(u64, Vec<u8>), (Vec<u8>, PathBuf)>,
     has_reserved: bool,
@@ -56,13 +58,22 @@ fn first_number(bytes: &[u8; 32]) -> u64 {
 }
 
 impl Worker {
-    /// A vault has none: it cannot read what the shoot has.
-    pub(super) fn shelf(&mut self) -> Result<Option<&mut Shelf>, Failure> {
-        if self.identifier.shelf.is_none() && self.library.engine.has_reading_key() {
-            self.identifier.shelf =
-                Some(self.runtime.block_on(Lists::named(&self.library.engine, &self.shoot.name))?.shelf());
+    /// A shelf that has all files which the one at `path` can depend on. A vault has none: it cannot read what the shoot has.
+    pub(super) fn shelf(&mut self, path: &[u8]) -> Result<Option<&Shelf>, Failure> {
+        self.load_shelf()?;
+        let Some(open) = &mut self.identifier.shelf else { return Ok(None) };
+        turn_to(open, path, &self.batch)?;
+        Ok(Some(&open.shelf))
+    }
+
+    fn load_shelf(&mut self) -> Result<(), Failure> {
+        let engine = &self.library.engine;
+        if self.identifier.shelf.is_none() && engine.has_reading_key() {
+            let section_files = self.settings.roll_files.div_ceil(2);
+            let loading = OpenShelf::of(engine, &self.shoot.name, self.expected.files, section_files);
+            self.identifier.shelf = Some(self.runtime.block_on(loading)?);
         }
-        Ok(self.identifier.shelf.as_mut())
+        Ok(())
     }
 
     /// Finds out which of the shoot's video cards a file is from, if it is from one.
@@ -71,7 +82,7 @@ impl Worker {
             return Ok(());
         };
         let key = (self.describer.mark(source), card.home(1));
-        if self.identifier.cards.contains_key(&key) || self.shelf()?.is_none() {
+        if self.identifier.cards.contains_key(&key) || self.shelf(source.name_bytes())?.is_none() {
             return Ok(());
         }
         let depth = card.below.iter().filter(|byte| **byte == b'/').count();
@@ -82,31 +93,33 @@ impl Worker {
             |root: &[u8]| cards.values().any(|(given, other)| given == root && !is_same_card(&folder, other));
         let has =
             |below: &[u8], bytes, head| head_of(&folder.join(from_bytes(&below[1..])), bytes) == Some(head);
-        let root = shelf.as_ref().map(|shelf| shelf.root_for(&card, has, is_anothers)).unwrap_or_default();
+        let root =
+            shelf.as_ref().map(|open| open.shelf.root_for(&card, has, is_anothers)).unwrap_or_default();
         cards.insert(key, (root, folder));
         Ok(())
     }
 
     /// Whether a file that the shoot has under its path is needed once more, in the folder of a further video card.
-    pub(super) fn is_of_further_card(&self, source: &Source, hash: &Hash) -> bool {
+    pub(super) fn is_of_further_card(&mut self, source: &Source, hash: &Hash) -> Result<bool, Failure> {
         let name = self.identifier.name_of(self.describer.mark(source), source.name_bytes());
-        name.zip(self.identifier.shelf.as_ref())
-            .is_some_and(|(name, shelf)| name != source.name_bytes() && !shelf.has_version(&name, hash))
+        let Some(name) = name.filter(|name| name != source.name_bytes()) else { return Ok(false) };
+        Ok(self.shelf(&name)?.is_some_and(|shelf| !shelf.has_version(&name, hash)))
     }
 
     /// Records in a list which file each entry is.
     pub(super) fn identify(&mut self, catalog: &mut Catalog) -> Result<(), Failure> {
-        if self.shelf()?.is_none() {
-            return Ok(());
-        }
-        let Some(mut shelf) = self.identifier.shelf.take() else { return Ok(()) };
+        self.load_shelf()?;
+        let Some(mut open) = self.identifier.shelf.take() else { return Ok(()) };
         let has_dates = catalog.entries.iter().any(|entry| entry.details.taken.is_some());
         if has_dates
             && self.done.files < self.expected.files
             && !std::mem::replace(&mut self.identifier.has_reserved, true)
         {
-            shelf.reserve_numbers(self.times_of_all(&shelf, catalog));
+            let times = self.times_of_all(&mut open, catalog)?;
+            open.shelf.reserve_numbers(times);
         }
+        catalog.entries.iter().try_for_each(|entry| open.open(entry.path_bytes()))?;
+        catalog.repeats.iter().try_for_each(|repeat| open.open(repeat.path_bytes()))?;
         let paths = self
             .batch
             .sources
@@ -114,8 +127,8 @@ impl Worker {
             .map(|source| ((self.describer.mark(source), source.name_bytes()), source.path.as_path()));
         let evidence =
             Gathered { identifier: &self.identifier, options: &self.options, paths: paths.collect() };
-        shelf.take_in(catalog, writer_of(&self.library.engine.me), &evidence, &clock_of);
-        self.identifier.shelf = Some(shelf);
+        open.shelf.take_in(catalog, writer_of(&self.library.engine.me), &evidence, &clock_of);
+        self.identifier.shelf = Some(open);
         Ok(())
     }
 
@@ -126,7 +139,7 @@ impl Worker {
 
     /// The times of all new files of an ingest that needs several rolls, from their beginnings: numbers go by time, whichever card or
     /// roll a photo is in.
-    fn times_of_all(&self, shelf: &Shelf, first: &Catalog) -> Vec<(i64, Option<u64>, Vec<u8>)> {
+    fn times_of_all(&self, open: &mut OpenShelf, first: &Catalog) -> Result<Vec<TimedFile>, Failure> {
         let read: HashMap<_, _> = first
             .entries
             .iter()
@@ -145,17 +158,33 @@ impl Worker {
             .flatten()
             .cloned()
             .chain(walked.take_while(|_| self.settings.files.is_none()));
-        let time = |source: Source| {
-            let key = (Some(describer.mark(&source)), source.name_bytes());
-            let is_new = !shelf.has_like(key.1, source.len)
-                && !self.settings.of_other_shoots.contains_key(&source.path);
-            let time = read.get(&key).copied().or_else(|| {
-                Some(clock_of(&is_new.then(|| glance(&source, &mut describer, &self.reporter))??))
-            });
-            Some((time.filter(|_| is_new)?, key.0, key.1.to_vec()))
-        };
-        all.take_while(|_| !self.reporter.is_cancelled()).filter_map(time).collect()
+        let mut times = Vec::new();
+        for source in all.take_while(|_| !self.reporter.is_cancelled()) {
+            let name = source.name_bytes();
+            turn_to(open, name, &self.batch)?;
+            if open.shelf.has_like(name, source.len)
+                || self.settings.of_other_shoots.contains_key(&source.path)
+            {
+                continue;
+            }
+            let mark = Some(describer.mark(&source));
+            let time = read.get(&(mark, name)).copied();
+            let time = time.or_else(|| Some(clock_of(&glance(&source, &mut describer, &self.reporter)?)));
+            times.extend(time.map(|time| (time, mark, name.to_vec())));
+        }
+        Ok(times)
     }
+}
+
+/// The time of a file, the mark of its source, and its path there.
+type TimedFile = (i64, Option<u64>, Vec<u8>);
+
+fn turn_to(open: &mut OpenShelf, path: &[u8], batch: &Batch) -> Result<(), Failure> {
+    // The lists of full rolls are on the shelf before they are recorded.
+    if batch.full.is_empty() {
+        open.make_room_for(path)?;
+    }
+    open.open(path)
 }
 
 impl Identifier {

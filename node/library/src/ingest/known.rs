@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::{Failure, Places};
+use safelight_common::{Failure, Places, blocking};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
@@ -19,7 +19,8 @@ use super::receipts::{receipts, salted_hash, salted_head};
 use super::survey::Source;
 use crate::deletions::accept_roll;
 use crate::deletions::pending::leaving;
-use crate::listing::{Listing, Place, shown};
+use crate::listing::sections::Sections;
+use crate::listing::{Place, shown};
 use crate::shoots::shoot_called;
 
 /// Catalogs kept open: files mostly come in the order in which they came before.
@@ -205,7 +206,7 @@ impl KnownFiles {
         }
         let Some(own) = &mut self.own else { return };
         for (place, entry) in (0..).zip(entries) {
-            own.entry(NamedContent::of(entry)).or_default().push((roll, place, Listed::Here));
+            add_place(own, NamedContent::of(entry), (roll, place, Listed::Here));
         }
     }
 
@@ -314,9 +315,12 @@ async fn catch_up(engine: &Engine) -> Result<(), Failure> {
 /// The files of a shoot, none if there is no such shoot yet.
 async fn files_of(engine: &Arc<Engine>, shoot: &str, are_edits: bool) -> Result<Own, Failure> {
     catch_up(engine).await?;
-    let (mut own, leaving) = (Own::new(), leaving(&engine.store));
-    if let Some(shoot) = shoot_called(engine, shoot).await? {
-        let listing = Listing::of(engine, &shoot, Vec::new()).await?;
+    let mut own = Own::new();
+    let Some(shoot) = shoot_called(engine, shoot).await? else { return Ok(own) };
+    let leaving = leaving(&engine.store);
+    let mut sections = Sections::of(engine, &shoot).await?;
+    while let Some(lists) = sections.next().await? {
+        let listing = blocking(move || lists.listing()).await;
         let edited = listing.files(shown(&shoot)).filter(|file| file.entry().details.is_edit);
         let edited: BTreeSet<&[u8]> = edited.map(|file| file.path).collect();
         // An edit that goes back to an earlier version is listed anew, with its date.
@@ -331,13 +335,16 @@ async fn files_of(engine: &Arc<Engine>, shoot: &str, are_edits: bool) -> Result<
             };
             for Place { roll, number, entry, .. } in file.places {
                 let name = if are_edits { file.path } else { entry.path_bytes() };
-                own.entry(NamedContent::from_parts(entry.hash, name))
-                    .or_default()
-                    .push((roll, number, listed));
+                add_place(&mut own, NamedContent::from_parts(entry.hash, name), (roll, number, listed));
             }
         }
     }
     Ok(own)
+}
+
+fn add_place(own: &mut Own, file: NamedContent, place: (RollId, u32, Listed)) {
+    // Most files have one place, and a first push would make room for four.
+    own.entry(file).or_insert_with(|| Vec::with_capacity(1)).push(place);
 }
 
 /// Files are stored anew where the index cannot tell whether they are known.

@@ -45,6 +45,7 @@ pub(crate) mod identify;
 mod known;
 pub mod listed;
 mod named;
+mod open_shelf;
 pub mod options;
 mod other_shoots;
 mod outcome;

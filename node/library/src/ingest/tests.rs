@@ -1,5 +1,7 @@
 //! Whole ingests on a real node with real volumes; what was stored is decoded again from its shards.
 
+mod large;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};

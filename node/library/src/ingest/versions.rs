@@ -62,7 +62,9 @@ impl Worker {
     ) -> Result<Option<Recipe>, Trouble> {
         let (len, ending) = (reading.len(), split(source.name_bytes()).1);
         let mark = (!self.options.are_edits).then(|| self.describer.mark(source));
-        let before = self.shelf()?.and_then(|shelf| shelf.version_before(source.name_bytes(), mark));
+        let before = self
+            .shelf(source.name_bytes())?
+            .and_then(|shelf| shelf.version_before(source.name_bytes(), mark));
         let gets_versions =
             before.is_some() || self.options.are_edits || first.starts_with(b"SQLite format 3\0");
         let is_dense = is_raw(ending) || is_film(ending) || first.starts_with(&[0xff, 0xd8]);

@@ -7,6 +7,7 @@ mod escape;
 pub mod groups;
 mod joined;
 pub mod kind;
+pub mod sections;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -25,6 +26,7 @@ use safelight_proto::record::{Hlc, Roll};
 use self::as_of::AsOf;
 use self::date::{Date, millis};
 use self::escape::Escape;
+use self::sections::Excerpt;
 use crate::shoots::ShootView;
 
 /// What records tell of a roll that bears on names.
@@ -44,6 +46,7 @@ pub struct Listing {
     files: Vec<NamedFile>,
     successions: BTreeMap<(usize, u32), Succession>,
     escape: Escape,
+    excerpt: Option<Excerpt>,
 }
 
 /// A file of a shoot.
@@ -97,11 +100,12 @@ pub struct Place<'a> {
     pub ingested_ms: u64,
 }
 
-/// All lists of a shoot, with what their records tell.
+/// All lists of a shoot or of one of its [`sections`], with what their records tell.
 pub struct Lists {
     pub lists: Vec<(RollId, Catalog)>,
     recorded: BTreeMap<RollId, Recorded>,
     until: Option<AsOf>,
+    excerpt: Option<Excerpt>,
 }
 
 impl Lists {
@@ -129,6 +133,7 @@ impl Lists {
                 lists,
                 recorded: recorded.into_iter().map(|one| (one.roll.roll, one)).collect(),
                 until: None,
+                excerpt: None,
             }
         })
         .await)
@@ -141,7 +146,7 @@ impl Lists {
 
     /// Lists that are all there is, without records: they go by the clocks that they were made by.
     pub fn bare(lists: Vec<(RollId, Catalog)>) -> Self {
-        Self { lists, recorded: BTreeMap::new(), until: None }
+        Self { lists, recorded: BTreeMap::new(), until: None, excerpt: None }
     }
 
     /// Without what was taken in after a time.
@@ -165,7 +170,21 @@ impl Lists {
         (0..self.lists.len()).map(list).collect()
     }
 
+    /// The entries of each list, with their places in the whole list.
+    pub fn entries_mut(&mut self) -> impl Iterator<Item = (RollId, Vec<(u32, &mut Entry)>)> {
+        let excerpt = self.excerpt.as_ref();
+        self.lists.iter_mut().map(move |(roll, list)| {
+            let entries = (0..).zip(&mut list.entries);
+            (*roll, entries.map(|(at, entry)| (whole_place(excerpt, roll, at), entry)).collect())
+        })
+    }
+
     pub fn shelf(&self) -> Shelf {
+        if self.excerpt.is_some() {
+            let mut shelf = Shelf::default();
+            shelf.add_section(&self.file_lists(), &clock_of);
+            return shelf;
+        }
         let mut shelf = Shelf::until(&self.file_lists(), AsOf::millis(self.until), &clock_of);
         if self.until.is_some() {
             shelf.skip_hidden_versions();
@@ -178,8 +197,12 @@ impl Lists {
         let files = shelf.named();
         let successions = shelf.successions(&self.file_lists());
         let escape = Escape::for_paths(files.iter().map(|file| file.path.as_slice()));
-        Listing { lists: self.lists, files, successions, escape }
+        Listing { lists: self.lists, files, successions, escape, excerpt: self.excerpt }
     }
+}
+
+fn whole_place(excerpt: Option<&Excerpt>, roll: &RollId, at: u32) -> u32 {
+    excerpt.map_or(at, |excerpt| excerpt.place(roll, at))
 }
 
 /// The time by which photos are numbered.
@@ -213,6 +236,11 @@ impl Listing {
         Lists::bare(lists).listing()
     }
 
+    /// Whether a file of this name would be in this listing, rather than in another section of its shoot.
+    pub fn covers(&self, name: &[u8]) -> bool {
+        self.excerpt.as_ref().is_none_or(|excerpt| excerpt.covers(name))
+    }
+
     /// The name of a file's latest version.
     pub fn latest_name(&self, file: &Listed<'_>) -> String {
         self.escape.text(&file.latest_path())
@@ -227,7 +255,7 @@ impl Listing {
             let (roll, catalog) = self.lists.get(*list)?;
             Some(Place {
                 roll: *roll,
-                number: *number,
+                number: whole_place(self.excerpt.as_ref(), roll, *number),
                 entry: catalog.entries.get(*number as usize)?,
                 ingested_ms: catalog.entries.get(*number as usize)?.ingested_ms(catalog),
             })
@@ -252,9 +280,9 @@ impl Listing {
     /// All lines of all lists.
     pub fn lines(&self) -> impl Iterator<Item = Place<'_>> {
         self.lists.iter().flat_map(|(roll, list)| {
-            (0..).zip(&list.entries).map(|(number, entry)| Place {
+            (0..).zip(&list.entries).map(|(at, entry)| Place {
                 roll: *roll,
-                number,
+                number: whole_place(self.excerpt.as_ref(), roll, at),
                 entry,
                 ingested_ms: entry.ingested_ms(list),
             })

@@ -11,6 +11,7 @@ use safelight_proto::id::RollId;
 
 use crate::browse::{index, old_sidecars, thumbnails};
 use crate::context::Library;
+use crate::listing::sections::Sections;
 use crate::listing::shown;
 use crate::restore::target::Target;
 use crate::restore::work::Work;
@@ -119,11 +120,23 @@ async fn fetch(library: &Arc<Library>, shoot: &ShootView, has_index: bool) -> Re
     if !blocking(move || keeper.cache.has_room()).await {
         return Ok(false);
     }
-    let Some(listing) = index::listing(library, shoot).await? else { return Ok(false) };
-    let sheets = thumbnails::sheets(listing.files(shown(shoot)));
-    let sidecars = old_sidecars::unread(listing.files(shown(shoot)));
-    if !has_index {
-        index::make(library, shoot, listing).await;
+    let mut sections = Sections::of(&library.engine, shoot).await?;
+    if !sections.is_complete {
+        return Ok(false);
+    }
+    let mut builder = (!has_index).then(index::Builder::default);
+    let mut sheets = Vec::new();
+    let mut sidecars = Vec::new();
+    while let Some(lists) = sections.next().await? {
+        let listing = index::with_old_marks(library, lists).await;
+        sheets.extend(thumbnails::sheets(listing.files(shown(shoot))));
+        sidecars.extend(old_sidecars::unread(listing.files(shown(shoot))));
+        if let Some(so_far) = builder {
+            builder = Some(so_far.add(library, shoot, listing).await);
+        }
+    }
+    if let Some(builder) = builder {
+        builder.keep(library, shoot).await;
     }
     let (reporter, _reports) = Reporter::new(Duration::ZERO);
     let mut work = Work::new(&library.engine, Target::Nowhere, Vec::new(), &reporter, "fetching thumbnails");
@@ -147,9 +160,7 @@ async fn fetch(library: &Arc<Library>, shoot: &ShootView, has_index: bool) -> Re
 
 /// Replaces the index and the albums that were made before a shoot's old sidecars were read.
 async fn show_new_marks(library: &Arc<Library>, shoot: &ShootView) -> Result<(), Failure> {
-    if let Some(listing) = index::listing(library, shoot).await? {
-        index::make(library, shoot, listing).await;
-    }
+    index::make(library, shoot).await?;
     let _making = library.cache.albums.making.lock().await;
     library.cache.albums.kept.clear();
     Ok(())

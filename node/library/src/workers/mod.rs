@@ -7,7 +7,7 @@ pub mod landing;
 mod lists;
 mod outside;
 mod pack;
-mod publish;
+pub(crate) mod publish;
 mod vanished;
 mod watch;
 

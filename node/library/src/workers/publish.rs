@@ -22,6 +22,9 @@ use crate::watches::WatchSettings;
 /// A folder that is being scanned or written is waited for so long. Its drive may hang, and must hold up no other.
 const LOCK_PATIENCE: Duration = Duration::from_millis(500);
 
+/// A snapshot with more changes is written in several steps, so that they are not all in memory.
+pub(crate) const CHANGES_AT_A_TIME: usize = 10_000;
+
 pub struct Publisher(pub Arc<Library>);
 
 impl Worker for Publisher {
@@ -58,6 +61,8 @@ struct Draft {
     head: u64,
     unpublished: Vec<Change>,
     pin_ms: Option<u64>,
+    /// The snapshot goes on in the next draft.
+    has_more: bool,
 }
 
 /// Returns whether the folder was free.
@@ -78,20 +83,26 @@ async fn write_snapshot(folder: &Folder) -> Result<bool, Failure> {
     let (engine, _alone) = (&folder.library.engine, WRITING.lock().await);
     engine.home.take_photos()?;
     journal::read_own(engine).await?;
-    let Some(Draft { history, moments, head, unpublished, pin_ms }) = folder.with(draft).await? else {
-        return Ok(false);
-    };
-    journal::write(engine, &history, moments).await?;
-    let id = folder.id;
-    with_store(engine, move |store| {
-        store.note_published(id, &unpublished, |state| {
-            state.head = (head != 0).then_some((history.id.0, head));
-            state.merged.retain(|other| *other != head);
-            state.pin_ms.take_if(|time| Some(*time) == pin_ms);
+    loop {
+        let Some(Draft { history, moments, head, unpublished, pin_ms, has_more }) =
+            folder.with(draft).await?
+        else {
+            return Ok(false);
+        };
+        journal::write(engine, &history, moments).await?;
+        let id = folder.id;
+        with_store(engine, move |store| {
+            store.note_published(id, &unpublished, |state| {
+                state.head = (head != 0).then_some((history.id.0, head));
+                state.merged.retain(|other| *other != head);
+                state.pin_ms.take_if(|time| Some(*time) == pin_ms);
+            })
         })
-    })
-    .await?;
-    Ok(true)
+        .await?;
+        if !has_more {
+            return Ok(true);
+        }
+    }
 }
 
 /// Blocks.
@@ -159,8 +170,14 @@ fn draft(folder: &Folder) -> Result<Option<Draft>, Failure> {
         }
     };
     history.follows = history.follows.or(state.follows.map(|(id, moment)| (HistoryId(id), moment)));
-    let (unpublished, tip) = (store.unpublished(folder.id)?, history.at(u64::MAX).map_or(0, |last| last.id));
-    let (parent, changes) = match state.head.filter(|(id, _)| *id == history.id.0) {
+    let tip = history.at(u64::MAX).map_or(0, |last| last.id);
+    let own_head = state.head.filter(|(id, _)| *id == history.id.0);
+    // A key that changes again between two steps is unpublished again, so the last step ends on a state that the folder really had.
+    let most = if own_head.is_some() { CHANGES_AT_A_TIME } else { usize::MAX };
+    let mut unpublished = store.unpublished(folder.id, most.saturating_add(1))?;
+    let has_more = unpublished.len() > most;
+    unpublished.truncate(most);
+    let (parent, changes) = match own_head {
         Some((_, head)) => (head, unpublished.clone()),
         None => {
             let now: Tree =
@@ -176,7 +193,9 @@ fn draft(folder: &Folder) -> Result<Option<Draft>, Failure> {
     let is_pin = pins != 0 && changes.is_empty();
     let pin_ms = state.pin_ms.filter(|_| is_pin || pins == 0);
     let is_news = is_pin || !changes.is_empty() || parent != tip;
-    let moments = if is_news {
+    let moments = if has_more {
+        history.next_parts(parent, changes, wall_millis(), PAGE_BYTES)
+    } else if is_news {
         history.next(parent, changes, wall_millis(), if is_pin { pins } else { 0 }, PAGE_BYTES)
     } else {
         Vec::new()
@@ -187,5 +206,5 @@ fn draft(folder: &Folder) -> Result<Option<Draft>, Failure> {
         state.merged.retain(|id| history.moments.iter().any(|mark| mark.id == *id));
         state.merged.push(head);
     })?;
-    Ok(Some(Draft { history, moments, head, unpublished, pin_ms }))
+    Ok(Some(Draft { history, moments, head, unpublished, pin_ms, has_more }))
 }

@@ -7,7 +7,7 @@ use std::path::Path;
 use redb::{ReadableTable, TableDefinition, WriteTransaction};
 use safelight_common::RawPath;
 use safelight_folders::jobs::regrouping::Disturbed;
-use safelight_folders::scan::Recorded;
+use safelight_folders::scan::{Filter, Recorded};
 use safelight_folders::tree::{Edits, Tree, join, published};
 use safelight_folders::whereabouts::DriveId;
 use safelight_proto::id::Hash;
@@ -150,6 +150,10 @@ impl Store {
 
     /// The records right in one folder of a tree.
     pub fn recorded_in(&self, id: FolderId, folder: &[u8]) -> Result<Recorded> {
+        self.some_recorded_in(id, folder, &|_, _| true)
+    }
+
+    pub fn some_recorded_in(&self, id: FolderId, folder: &[u8], wanted: Filter<'_>) -> Result<Recorded> {
         self.db.read(|read| {
             let (mut tree, mut below) = (Vec::new(), BTreeSet::new());
             let Some(table) = optional(read, TREES)? else { return Ok(Recorded::default()) };
@@ -163,7 +167,10 @@ impl Store {
                         below.insert(join(folder, &name[..end]));
                         rows = table.range(&[&start, &name[..end], b"0"].concat()[..]..)?;
                     }
-                    None => tree.extend(item(value.value())?.map(|item| (join(folder, name), item))),
+                    None => {
+                        let record = item(value.value())?.map(|item| (join(folder, name), item));
+                        tree.extend(record.filter(|(path, item)| wanted(path, item)));
+                    }
                 }
             }
             Ok((tree.into_iter().collect(), below))
@@ -212,22 +219,18 @@ impl Store {
         })
     }
 
-    pub fn has_unpublished_in(&self, id: FolderId) -> Result<bool> {
-        let mut has_any = false;
-        self.each_row(UNPUBLISHED, id, |_, _| {
-            has_any = true;
-            ControlFlow::Break(())
-        })?;
-        Ok(has_any)
-    }
-
-    pub fn unpublished(&self, id: FolderId) -> Result<Vec<Change>> {
+    /// The first changes that the journal lacks, in the order of their keys.
+    pub fn unpublished(&self, id: FolderId, most: usize) -> Result<Vec<Change>> {
         let mut all = Vec::new();
         self.each_row(UNPUBLISHED, id, |key, item| {
             all.push((key.to_vec(), item));
-            ControlFlow::Continue(())
+            if all.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
         Ok(all)
+    }
+
+    pub fn has_unpublished_in(&self, id: FolderId) -> Result<bool> {
+        Ok(!self.unpublished(id, 1)?.is_empty())
     }
 
     /// Notes that the journal has these changes, durably. Later changes of the same keys stay unpublished.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use folder_simulations::disk::Stat;
 use folder_simulations::merge::inherit;
+use folder_simulations::scan::Keep;
 use folder_simulations::tree::{Path, Tree, apply, files, is_frame, is_within, package, path_of};
 use folder_simulations::view::as_it_lay;
 use folder_simulations::wanted::{Job, Source, accept, follow, go_back, take_out};
@@ -344,7 +345,13 @@ impl Desk {
 
 pub fn bring(studio: &mut Studio, job: &Job, mishap: &Mishap, world: &mut World) -> Verdict<bool> {
     let rules = studio.rules();
-    studio.check_out(|scan, facts| follow(scan, job, rules, facts), false, mishap, world)
+    studio.check_out_keeping(
+        Keep::Needed(&job.needs()),
+        |scan, facts| follow(scan, job, rules, facts),
+        false,
+        mishap,
+        world,
+    )
 }
 
 /// Turns all files into noise, if they are many.

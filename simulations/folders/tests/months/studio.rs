@@ -10,7 +10,7 @@ use folder_simulations::history::{Histories, History, changes};
 use folder_simulations::lineage::Author;
 use folder_simulations::merge::inherit;
 use folder_simulations::names::NameRules;
-use folder_simulations::scan::{Recorded, Scan, Scope, scan};
+use folder_simulations::scan::{Keep, Recorded, Scan, Scope, scan};
 use folder_simulations::settling::{Reading, Settling};
 use folder_simulations::snapshot::{Context, Snapshot, snapshot};
 use folder_simulations::tree::{Path, Tree, ancestors, apply, files, is_within, package, parent, published};
@@ -159,14 +159,19 @@ impl Studio {
         Ok((own.collect(), below.map(<[u8]>::to_vec).collect()))
     }
 
-    fn scan(&self, keeps_all: bool, world: &mut World) -> Scan {
+    fn scan(&self, keep: Keep<'_>, world: &mut World) -> Scan {
         let (none, exclusions) = (&BTreeSet::new(), &Exclusions::default());
         let Ok(scan) = scan(
             &self.drive,
-            |folder| self.recorded_in(folder),
+            |folder, wanted| {
+                let Ok((mut tree, below)) = self.recorded_in(folder);
+                tree.retain(|path, item| wanted(path, item));
+                Ok::<_, Infallible>((tree, below))
+            },
             &Scope {
                 folders: None,
-                keeps_all,
+                keep,
+                large_folder: 4,
                 exclusions,
                 lost: none,
                 deleted: none,
@@ -190,7 +195,7 @@ impl Studio {
         };
         let identity = sighting.identity();
         if matches!(identity, Identity::Replacement | Identity::Stranger) {
-            let edits = on_another_drive(&self.scan(false, world));
+            let edits = on_another_drive(&self.scan(Keep::Undecided, world));
             apply(&mut self.home.tree, edits);
             self.home.born_ns = self.drive.born_ns;
         }
@@ -202,7 +207,7 @@ impl Studio {
         if !self.locate(is_marked, world) {
             return Ok(false);
         }
-        let (scan, package_now) = (self.scan(false, world), of_package(self.drive.contents()));
+        let (scan, package_now) = (self.scan(Keep::Undecided, world), of_package(self.drive.contents()));
         self.settling.observe(&scan, world.truth.tick().into(), 1);
         self.settling.try_again();
         let mut hands = Hands::new(&mut self.drive, &mut world.truth, mishap);
@@ -361,8 +366,19 @@ impl Studio {
         mishap: &Mishap,
         world: &mut World,
     ) -> Verdict<bool> {
+        self.check_out_keeping(Keep::All, want, may_undo, mishap, world)
+    }
+
+    pub fn check_out_keeping(
+        &mut self,
+        keep: Keep<'_>,
+        want: impl Fn(&Scan, &dyn Facts) -> Wanted,
+        may_undo: bool,
+        mishap: &Mishap,
+        world: &mut World,
+    ) -> Verdict<bool> {
         self.locate(true, world);
-        let scan = self.scan(true, world);
+        let scan = self.scan(keep, world);
         let wanted = want(&scan, &AtHand(world, &self.drive));
         let plan = checkout(&scan, &wanted, &AtHand(world, &self.drive));
         let coming = |path: &[u8]| plan.steps.get(path).and_then(|step| step.coming()).map(content_of);

@@ -7,7 +7,6 @@ use safelight_common::{Notice, Step, notice, timing};
 use safelight_folders::disk::Found;
 use safelight_folders::scan::Scan;
 use safelight_folders::tree::{Path, ancestors, files, package, parent};
-use safelight_proto::journal::Presence;
 use safelight_store::db::backlog::Gap;
 
 use super::catalogs::{open_catalog, open_note};
@@ -41,6 +40,10 @@ impl Watcher {
             .as_ref()
             .filter(|watched| !watched.shoot_per_folder)
             .map(|watched| watched.shoot.as_str())
+    }
+
+    pub fn missing_files(&self) -> u64 {
+        self.counts.values().map(|count| count.missing as u64).sum()
     }
 
     fn queue(&self, files: u64) -> Gap {
@@ -83,8 +86,7 @@ impl Watcher {
             count.left_out.iter().for_each(|(rule, files)| course.tally.count(Fate::LeftOut(rule), *files));
         }
         course.tally.count(Fate::Known, done.iter().filter(|path| scan.stat(path).is_some()).count() as u64);
-        course.missing =
-            files(&scan.recorded).filter(|(_, file)| file.presence == Presence::Missing).count() as u64;
+        course.missing = self.missing_files();
 
         // What was a gap before stays one until it is in.
         let (mut before, held) =

@@ -25,7 +25,7 @@ impl Watcher {
     pub async fn remarks(&self, drive: &Drive, scan: &Scan, unwatched: Option<PathBuf>) -> Vec<Notice> {
         let folder = self.folder.clone();
         let top = drive.top.clone();
-        let has_missing = scan.recorded.values().any(is_missing);
+        let has_missing = self.missing_files() > 0 || scan.recorded.values().any(is_missing);
         let others = blocking(move || {
             let namesake = unwatched
                 .as_ref()

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use safelight_common::Failure;
-use safelight_folders::scan::Scan;
+use safelight_folders::scan::{Keep, Scan};
 use safelight_folders::tree::{Edits, Path, join};
 use safelight_folders::whereabouts::rolled_back;
 use safelight_platform::path::portable;
@@ -57,19 +57,31 @@ impl Watcher {
         let hints = Arc::clone(&self.hints);
         let heard_all = self.pace.hears_all;
         let known: BTreeSet<Path> = self.settling.0.keys().cloned().collect();
+        let lacking = self.counts.iter().filter(|(_, count)| count.missing > 0);
+        let lacking = Vec::from_iter(lacking.map(|(folder, _)| folder.clone()));
+        let is_restoring = self.folder.shared.restores.load(Ordering::Relaxed) > 0;
+        let may_be_quiet = is_restoring && known.is_empty() && !has_returned;
         let scanning = self.folder.with(move |folder| {
             let _alone = folder.lock();
             let touched = std::mem::take(&mut *folder.shared.touched.lock());
             within.iter_mut().for_each(|within| within.extend(touched.iter().cloned()));
-            let mut scan = mounted.scan(&within, false)?;
+            // A restore wakes the watcher after each shoot. The files that it has yet to bring matter only if something else has changed.
+            if may_be_quiet {
+                let scan = mounted.scan(&within, Keep::Changed)?;
+                if scan.changed.is_empty() {
+                    return Ok(listen(&hints, mounted, scan, within, heard_all));
+                }
+            }
+            within.iter_mut().for_each(|within| within.extend(lacking.iter().cloned()));
+            let mut scan = mounted.scan(&within, Keep::Undecided)?;
             // A file that is gone may have moved to a folder that the system does not report on.
             if !heard_all && scan.gone().any(|(path, _)| !known.contains(path)) && within.take().is_some() {
-                scan = mounted.scan(&None, false)?;
+                scan = mounted.scan(&None, Keep::Undecided)?;
             }
             let outdated = if has_returned { rolled_back(&scan, mounted.is_share()) } else { Edits::new() };
             if !outdated.is_empty() {
                 folder.record(&outdated)?;
-                scan = mounted.scan(&None, false)?;
+                scan = mounted.scan(&None, Keep::Undecided)?;
             }
             Ok(listen(&hints, mounted, scan, within, heard_all))
         });

@@ -6,29 +6,27 @@
 //! length u32 | summary as JSON | a row for each file | the names, one after the other
 //! ```
 
+mod builder;
+
 use std::ops::Range;
 use std::sync::Arc;
 
 use clap::ValueEnum;
 use safelight_common::{Failure, blocking};
-use safelight_core::files::is_litter;
 use safelight_proto::catalog::{Marks, Position};
 use serde::{Deserialize, Serialize};
 
+pub use self::builder::Builder;
 use super::old_sidecars;
-use super::search::marks_of;
 use crate::catalogs::local_catalogs;
 use crate::context::Library;
-use crate::layout::{Revisions, Today};
-use crate::listing::date::{Date, millis};
-use crate::listing::groups::groups;
+use crate::layout::Revisions;
 use crate::listing::kind::Kind;
-use crate::listing::{Listed, Listing, shown};
+use crate::listing::sections::Sections;
+use crate::listing::{Listing, Lists};
 use crate::shoots::ShootView;
-use crate::spelling::spellings;
 
 const ROW_BYTES: usize = 37;
-const MAX_CONFLICTS: usize = 20;
 /// The latitude of a file that tells none.
 const NOWHERE: i32 = i32::MIN;
 
@@ -54,7 +52,7 @@ pub struct Index<'a> {
     pub summary: Summary,
     rows: &'a [[u8; ROW_BYTES]],
     /// Of each file its path, its label and keywords as lines, its path in a folder if that has another name, and the
-    /// [`spellings`] of any that is not ASCII; each
+    /// [`spellings`](crate::spelling::spellings) of any that is not ASCII; each
     /// ends with a zero.
     pub names: &'a [u8],
 }
@@ -93,8 +91,7 @@ impl<'a> Index<'a> {
     }
 
     pub fn path(&self, row: &Row) -> String {
-        let path = self.names[row.names.clone()].split(|byte| *byte == 0).next();
-        String::from_utf8_lossy(path.unwrap_or_default()).into_owned()
+        path_in(self.names, row)
     }
 
     pub fn today(&self, row: &Row) -> Option<String> {
@@ -145,59 +142,9 @@ impl Row {
     }
 }
 
-fn write(files: &[Listed<'_>], today: &Today) -> Vec<u8> {
-    let mut summary = Summary { files: files.len(), revision: today.revision, ..Summary::default() };
-    let others = files.iter().filter(|file| !file.is_earlier).filter_map(|file| file.version_of);
-    summary.conflicts =
-        others.take(MAX_CONFLICTS).map(|name| String::from_utf8_lossy(name).into_owned()).collect();
-    let (mut rows, mut names, mut dates, mut covers) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    for group in groups(files) {
-        let photo = files[group[0]].entry();
-        let (date, camera) = (Date::of(photo), &photo.details.camera);
-        let known = summary.cameras.iter().position(|known| known == camera).unwrap_or_else(|| {
-            summary.cameras.push(camera.clone());
-            summary.cameras.len() - 1
-        });
-        dates.push(date);
-        let members = || group.iter().map(|at| &files[*at]);
-        let current = members().filter(|file| !file.is_earlier);
-        let marks = marks_of(current.map(|file| (file.entry(), file.places[0].ingested_ms)));
-        let lines = marks.into_iter().flat_map(Marks::texts).collect::<Vec<_>>().join("\n");
-        let has_thumbnail = members().any(|file| file.entry().details.thumbnail.is_some());
-        for (at, file) in members().enumerate() {
-            let renamed =
-                today.path(file).filter(|path| !file.name.ends_with(path)).unwrap_or_default().to_owned();
-            let (start, texts) = (names.len(), [&file.name, &lines, &renamed]);
-            let others: Vec<String> =
-                texts.iter().filter(|text| !text.is_ascii()).flat_map(|text| spellings(text)).collect();
-            names.extend(texts.into_iter().chain(&others).flat_map(|name| name.bytes().chain([0])));
-            covers
-                .extend(file.entry().details.thumbnail.filter(|_| !is_litter(file.path)).map(|_| &file.name));
-            let row = Row {
-                names: start..names.len(),
-                bytes: file.entry().bytes,
-                taken_ms: millis(date.clock),
-                position: photo.details.position,
-                camera: known.try_into().unwrap_or(u16::MAX),
-                kind: Kind::of(file.path),
-                is_guessed: date.is_guessed,
-                is_first: at == 0,
-                is_culled: !file.is_earlier && today.is_culled(file),
-                has_thumbnail,
-                stars: marks.map_or(0, |marks| marks.stars),
-            };
-            row.write(&mut rows);
-        }
-    }
-    let all_guessed = dates.iter().all(|date| date.is_guessed);
-    let dates = dates.iter().filter(|date| all_guessed || !date.is_guessed).map(|date| millis(date.clock));
-    let mut dates: Vec<i64> = dates.collect();
-    dates.sort_unstable();
-    summary.taken_ms = dates.first().copied().zip(dates.last().copied());
-    summary.middle_ms = dates.get(dates.len() / 2).copied();
-    summary.cover = covers.get(covers.len() / 2).map(|name| (*name).clone());
-    let summary = serde_json::to_vec(&summary).expect("a summary is plain JSON");
-    [&(summary.len() as u32).to_le_bytes()[..], &summary, &rows, &names].concat()
+fn path_in(names: &[u8], row: &Row) -> String {
+    let path = names[row.names.clone()].split(|byte| *byte == 0).next();
+    String::from_utf8_lossy(path.unwrap_or_default()).into_owned()
 }
 
 /// Cache key of a shoot's index. It changes with the files that the shoot shows.
@@ -214,30 +161,34 @@ pub fn name(shoot: &ShootView) -> String {
 
 /// The files of a shoot; nothing while one of its lists is still on its way here.
 pub async fn listing(library: &Arc<Library>, shoot: &ShootView) -> Result<Option<Listing>, Failure> {
-    let (engine, reader) = (&library.engine, Arc::clone(library));
-    let mut lists = local_catalogs(engine, &shoot.rolls).await?;
-    let lists = blocking(move || {
-        old_sidecars::apply(&reader, &mut lists);
-        lists
-    })
-    .await;
-    match lists.len() == shoot.rolls.len() {
-        true => Listing::of(engine, shoot, lists).await.map(Some),
-        false => Ok(None),
+    let lists = local_catalogs(&library.engine, &shoot.rolls).await?;
+    if lists.len() < shoot.rolls.len() {
+        return Ok(None);
     }
+    Ok(Some(with_old_marks(library, Lists::of(&library.engine, shoot, lists).await?).await))
 }
 
-/// Makes the index of a shoot, and keeps it where there is room.
-pub async fn make(library: &Arc<Library>, shoot: &ShootView, listing: Listing) -> Vec<u8> {
-    // Without a revision it is made anew the next time.
-    let today = Today::of(&library.engine, shoot, &listing).await.unwrap_or_default();
-    let (library, name, shown) = (Arc::clone(library), name(shoot), shown(shoot));
+/// Lists the files, with the marks of their [`old_sidecars`].
+pub async fn with_old_marks(library: &Arc<Library>, mut lists: Lists) -> Listing {
+    let library = Arc::clone(library);
     blocking(move || {
-        let bytes = write(&listing.files(shown).collect::<Vec<_>>(), &today);
-        library.cache.put(&name, &bytes);
-        bytes
+        old_sidecars::apply(&library, &mut lists);
+        lists.listing()
     })
     .await
+}
+
+/// Makes the index of a shoot, and keeps it where there is room. Returns nothing while one of its lists is still on its way here.
+pub async fn make(library: &Arc<Library>, shoot: &ShootView) -> Result<Option<Vec<u8>>, Failure> {
+    let mut sections = Sections::of(&library.engine, shoot).await?;
+    if !sections.is_complete {
+        return Ok(None);
+    }
+    let mut builder = Builder::default();
+    while let Some(lists) = sections.next().await? {
+        builder = builder.add(library, shoot, with_old_marks(library, lists).await).await;
+    }
+    Ok(Some(builder.keep(library, shoot).await))
 }
 
 /// Shows `look` the index of each shoot in turn, or that it cannot be made yet. Blocks, on a thread of the runtime.
@@ -255,9 +206,7 @@ pub fn for_each_index(
             look(shoot, Some(index));
             continue;
         }
-        let made = runtime
-            .block_on(listing(library, shoot))?
-            .map(|listing| runtime.block_on(make(library, shoot, listing)));
+        let made = runtime.block_on(make(library, shoot))?;
         look(shoot, made.as_deref().and_then(Index::read));
     }
     Ok(())

@@ -1,154 +1,54 @@
-//! Compares the listings of a drive with the recorded tree, one folder at a time. Only folders that need a decision stay in memory.
+//! One folder of a scan: compares its listing with its records.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::io;
-use std::sync::Arc;
 
-use safelight_core::files::Rank;
 use safelight_core::files::clutter::is_system_folder;
-use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Item, Presence};
 
+use super::omitted::Remainder;
+use super::{Count, DOUBT_MS, Keep, Scan, Scope, Visit, is_work};
 use crate::disk::{Disk, Found, Stat};
-use crate::exclude::{BY_THE_OWNER, Exclusions, HIDDEN};
+use crate::exclude::{BY_THE_OWNER, HIDDEN};
 use crate::tree::{
-    Edits, Path, Tree, ancestors, file_at, files, has_ending, is_frame, is_leaving, is_tombstone, join,
-    last_name, looks_damaged, on_disk, package,
+    Path, Tree, file_at, files, has_ending, is_frame, is_leaving, is_tombstone, join, last_name,
+    looks_damaged, on_disk, package,
 };
-
-/// Doubts about single saves add up for a day.
-pub(crate) const DOUBT_MS: u64 = 24 * 3600 * 1000;
 
 const HIDDEN_NAME: &str = "this photo is hidden. Take the dot off the beginning of its name";
 const IN_HIDDEN_FOLDER: &str =
     "this file lies in a hidden folder. Take the dot off the beginning of that folder's name";
 
-/// The records right in a folder, and the paths of the folders in it that have any.
-pub type Recorded = (Tree, BTreeSet<Path>);
-
-pub struct Scope<'a> {
-    /// These folders, those above them, and whatever came or went in them; `None` for all.
-    pub folders: Option<&'a BTreeSet<Path>>,
-    /// Folders without a change are kept, too, as a checkout needs them.
-    pub keeps_all: bool,
-    pub exclusions: &'a Exclusions,
-    /// Contents that the library has lost. They are stored again.
-    pub lost: &'a BTreeSet<Hash>,
-    /// Contents that a person deleted from the library. They are not.
-    pub deleted: &'a BTreeSet<Hash>,
-    pub now_ms: u64,
-}
-
-/// The files right in one folder.
-#[derive(Debug, Clone, Default)]
-pub struct Count {
-    /// Recorded as there or missing.
-    pub files: usize,
-    /// The photos and films among those.
-    pub frames: usize,
-    /// There as they were recorded.
-    pub known: u64,
-    /// By rule. A folder that is left out counts as one.
-    pub left_out: BTreeMap<&'static str, u64>,
-    pub links: Vec<Path>,
-    pub exists: bool,
-    /// The folders right in it at which another drive or a share is mounted.
-    pub mounts: Vec<Path>,
-}
-
-#[derive(Debug, Clone, Default)]
-pub struct Scan {
-    /// The folders that were kept. The next scan has to cover them.
-    pub open: BTreeSet<Path>,
-    /// The records in those.
-    pub recorded: Tree,
-    /// What lies in those.
-    pub found: BTreeMap<Path, Found>,
-    /// Where the two differ.
-    pub changed: BTreeSet<Path>,
-    /// Folders that cannot be listed, and why. Without a reason, its drive is not mounted.
-    pub closed: BTreeMap<Path, Option<Arc<io::Error>>>,
-    /// Files that lie there, and were deleted from the library.
-    pub deleted: Vec<Path>,
-    /// The catalogs that Lightroom has open.
-    pub locks: BTreeSet<Path>,
-    /// Caches and litter that came or went. That is no reason for a moment.
-    pub litter: Edits,
-    /// For every folder that was covered.
-    pub counts: BTreeMap<Path, Count>,
-}
-
-/// How a folder is gone through.
-#[derive(Clone, Copy, PartialEq)]
-enum Visit {
-    Listed,
-    /// It is left out by this rule. Files that have records all the same, as from an import, are still followed.
-    LeftOut(&'static str),
-    Gone,
-    /// The owner has left it out, so its records end.
-    Dropped,
-}
-
-pub fn scan<E>(
-    disk: &dyn Disk,
-    mut records: impl FnMut(&[u8]) -> Result<Recorded, E>,
-    scope: &Scope<'_>,
-) -> Result<Scan, E> {
-    let named = scope.folders.into_iter().flatten();
-    let route: BTreeSet<&[u8]> = named.flat_map(|folder| ancestors(folder).chain([&folder[..]])).collect();
-    let packages: BTreeSet<&[u8]> = route.iter().filter_map(|folder| package(folder)).collect();
-    let is_covered = |folder: &[u8]| {
-        scope.folders.is_none()
-            || route.contains(folder)
-            || package(folder).is_some_and(|own| packages.contains(own) || has_ending(own, ".lrcat"))
-    };
-    let (mut scan, mut queue) = (Scan::default(), vec![(Path::new(), Visit::Listed)]);
-    while let Some((folder, visit)) = queue.pop() {
-        let exists = matches!(visit, Visit::Listed | Visit::LeftOut(_));
-        let listing = match if exists { disk.list(&folder) } else { Ok(Vec::new()) } {
-            Ok(listing) => listing,
-            Err(error) => {
-                if visit == Visit::Listed {
-                    scan.close(folder, Some(error.into()));
-                }
-                continue;
-            }
-        };
-        let (recorded, below) = records(&folder)?;
-        let mut part = Part { scope, visit, recorded, below, found: BTreeMap::new(), next: Vec::new() };
-        for (name, found) in listing {
-            part.add(join(&folder, &name), found, &mut scan);
-        }
-        part.add_absent(disk, &mut scan);
-        let is_new = |path: &Path, visit| {
-            visit == Visit::Listed && !matches!(part.recorded.get(path), Some(Item::Folder(_)))
-        };
-        let has_gone = |path: &Path, visit| {
-            visit == Visit::Gone && matches!(part.recorded.get(path), Some(Item::Folder(_)))
-        };
-        queue.extend(
-            part.next
-                .iter()
-                .filter(|(path, visit)| is_covered(path) || is_new(path, *visit) || has_gone(path, *visit))
-                .cloned(),
-        );
-        part.finish(folder, &mut scan);
-    }
-    Ok(scan)
-}
-
-/// One folder of a scan.
-struct Part<'a> {
+pub(super) struct Part<'a> {
     scope: &'a Scope<'a>,
     visit: Visit,
-    recorded: Tree,
+    pub recorded: Tree,
     below: BTreeSet<Path>,
     found: BTreeMap<Path, Found>,
-    next: Vec<(Path, Visit)>,
+    pub next: Vec<(Path, Visit)>,
+    count: Count,
 }
 
-impl Part<'_> {
+impl<'a> Part<'a> {
+    pub fn of(
+        disk: &dyn Disk,
+        folder: &[u8],
+        visit: Visit,
+        rest: Remainder,
+        scope: &'a Scope<'a>,
+        scan: &mut Scan,
+    ) -> Self {
+        let Remainder { listing, recorded: (recorded, below), count } = rest;
+        let mut part =
+            Self { scope, visit, recorded, below, found: BTreeMap::new(), next: Vec::new(), count };
+        for (name, found) in listing {
+            part.add(join(folder, &name), found, scan);
+        }
+        part.add_absent(disk, scan);
+        part
+    }
+
     fn add(&mut self, path: Path, found: Found, scan: &mut Scan) {
         if matches!(found, Found::File(_)) && has_ending(&path, ".lrcat.lock") {
             scan.locks.insert(path[..path.len() - ".lock".len()].to_vec());
@@ -237,15 +137,19 @@ impl Part<'_> {
         changed.filter_map(|(_, file)| on_disk(file)).map(|file| (file.bytes, file.modified_ns)).collect()
     }
 
-    fn finish(self, folder: Path, scan: &mut Scan) {
-        let mut count = Count { exists: self.visit == Visit::Listed, ..Count::default() };
-        let mut is_open = self.scope.keeps_all;
+    pub fn finish(self, folder: Path, scan: &mut Scan) {
+        let mut count = Count { exists: self.visit == Visit::Listed, ..self.count.clone() };
+        let mut is_open = self.scope.keeps_all();
         for (path, file) in files(&self.recorded)
             .filter(|(_, file)| matches!(file.presence, Presence::There | Presence::Missing))
         {
             count.files += 1;
             count.frames += usize::from(is_frame(path));
-            is_open |= file.presence == Presence::Missing
+            let is_missing = file.presence == Presence::Missing;
+            count.missing += usize::from(is_missing);
+            let only_waits =
+                matches!(self.scope.keep, Keep::Changed) && file.doubt.is_none() && file.other.is_none();
+            is_open |= (is_missing && !only_waits)
                 || is_leaving(file)
                 || (is_frame(path) && looks_damaged(file))
                 || file.doubt.is_some_and(|doubt| doubt.since_ms.abs_diff(self.scope.now_ms) < DOUBT_MS);
@@ -298,11 +202,6 @@ fn unreadable(why: &'static str) -> Found {
     Found::Unreadable(io::Error::other(why).into())
 }
 
-/// Whether its name shows a photo, a film, a sidecar or a part of a catalog.
-pub fn is_work(path: &[u8]) -> bool {
-    Rank::of(path) <= Rank::Sidecar || package(path).is_some()
-}
-
 /// Programs name their hidden files as they name their folders, such as `.trashed-1.jpg`.
 fn is_owners_hidden_photo(path: &[u8]) -> bool {
     is_frame(path) && !is_system_folder(OsStr::new(&*String::from_utf8_lossy(last_name(path))))
@@ -326,44 +225,5 @@ fn differs(record: Option<&Item>, found: Option<&Found>) -> bool {
         (Some(Item::Link(before)), Some(Found::Link(now))) => before != now,
         (None | Some(Item::LeftOut | Item::Awaited(_)), None | Some(Found::LeftOut(_))) => false,
         _ => true,
-    }
-}
-
-impl Scan {
-    fn close(&mut self, folder: Path, why: Option<Arc<io::Error>>) {
-        self.open.insert(folder.clone());
-        self.closed.insert(folder, why);
-    }
-
-    pub fn stat(&self, path: &[u8]) -> Option<Stat> {
-        if let Found::File(stat) = self.found.get(path)? { Some(*stat) } else { None }
-    }
-
-    pub fn record(&self, path: &[u8]) -> Option<&FileItem> {
-        file_at(&self.recorded, path)
-    }
-
-    /// The open Lightroom catalog that `path` is, or belongs to.
-    pub fn locked_catalog<'a>(&self, path: &'a [u8]) -> Option<&'a [u8]> {
-        package(path).filter(|catalog| self.locks.contains(*catalog))
-    }
-
-    /// The record of what lies at `path`, if that has not changed.
-    pub fn unchanged(&self, path: &[u8]) -> Option<&FileItem> {
-        on_disk(self.record(path)?).filter(|file| self.stat(path).is_some_and(|stat| stat.matches(file)))
-    }
-
-    /// The recorded files whose paths have no file now.
-    pub fn gone(&self) -> impl Iterator<Item = (&Path, &FileItem)> {
-        let is_gone =
-            |path: &&Path| matches!(self.found.get(*path), None | Some(Found::Folder(_) | Found::Link(_)));
-        self.changed.iter().filter(is_gone).filter_map(|path| Some((path, on_disk(self.record(path)?)?)))
-    }
-
-    /// Whether nothing can be said of `path`, since it or a folder above it cannot be read.
-    pub fn is_unseen(&self, path: &[u8]) -> bool {
-        ancestors(path).chain([path, b""]).any(|part| {
-            self.closed.contains_key(part) || matches!(self.found.get(part), Some(Found::Unreadable(_)))
-        })
     }
 }
