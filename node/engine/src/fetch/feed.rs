@@ -203,6 +203,11 @@ impl Feed {
         &self.batch.1[start as usize..(start + self.unit) as usize]
     }
 
+    /// The same without a copy, for another thread.
+    pub fn shared_unit(&self, number: u64) -> Bytes {
+        self.batch.1.slice_ref(self.unit(number))
+    }
+
     /// Reads all units, for nothing but to know that they can be read. Blocks; `stop` is asked while waiting.
     pub fn drain(&mut self, spans: &Spans, stop: &dyn Fn() -> bool) -> Result<(), Fault> {
         spans.units.iter().cloned().flatten().try_for_each(|number| self.advance(number, stop))

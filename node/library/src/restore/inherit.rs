@@ -1,48 +1,77 @@
-//! After a recovery a roll is downloaded once: into the shards that the lost studio had. Restores and repair then read those.
+//! After a recovery a roll is downloaded once. Its stripes go both into the shards that the lost studio had and into the files.
+//!
+//! ```text
+//! a thread for each source ─┬─▶ recoder ─▶ drafts ─▶ their read-back
+//!                           └─▶ decoder ─▶ writer ─▶ the files' fsyncs
+//! ```
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::mpsc::{Receiver, sync_channel};
 
 use safelight_common::{Failure, blocking};
 use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_core::place::kept_free;
+use safelight_core::restore::RollReader;
+use safelight_core::seal::Opener;
 use safelight_engine::fetch::{Source, roll_sources};
-use safelight_engine::workers::remake::{Remaking, Watch};
+use safelight_engine::workers::remake::{Remaking, Stripe, Watch};
 use safelight_platform::device::Space;
 use safelight_proto::id::{RollId, VolumeId};
 
+use super::passes::{Piece, runs};
+use super::spread::Spread;
 use super::work::Work;
+use super::writer::Writer;
+
+/// Stripes that wait to be decoded. Each has at most 256 KiB of each source.
+const QUEUED_STRIPES: usize = 4;
 
 impl Work<'_> {
-    /// Brings `roll` onto this computer's drives if it belongs there, and the `wanted` bytes are half of it or more. Where that
-    /// does not work, the restore reads from the others as usual.
-    pub(super) async fn inherit(&mut self, roll: RollId, wanted: u64) -> Result<(), Failure> {
+    /// Brings `roll` onto this computer's drives if it belongs there and the `pieces` are half of it or more, and writes those meanwhile.
+    /// Returns what was written. The restore reads the rest as usual.
+    pub(super) async fn inherit(
+        &mut self,
+        roll: RollId,
+        pieces: &[Piece],
+        writer: &Writer,
+    ) -> Result<Option<Spread>, Failure> {
         if !self.may_inherit || !self.urgent {
-            return Ok(());
+            return Ok(None);
         }
-        let due = self.engine.core.ask(move |node| {
-            node.manifest().body(&roll).filter(|_| node.is_inheritable(&roll)).map(|body| body.data_bytes)
-        });
+        let wanted: u64 = pieces.iter().map(|piece| piece.plain.end - piece.plain.start).sum();
+        let due = self
+            .engine
+            .core
+            .ask(move |node| node.manifest().body(&roll).filter(|_| node.is_inheritable(&roll)).cloned());
         // A recovery goes on to the rest of the roll, or its repair does.
         let is_recovery = self.reporter.outlasts_outages_since.is_some();
-        if due.await?.is_none_or(|bytes| wanted < bytes / 2 && !is_recovery) {
-            return Ok(());
-        }
+        let Some(record) = due.await?.filter(|record| wanted >= record.data_bytes / 2 || is_recovery) else {
+            return Ok(None);
+        };
         let _alone = tokio::select! {
             lock = self.engine.transfers.remaking(roll) => lock,
-            () = self.reporter.cancelled() => return self.check_cancelled(),
+            () = self.reporter.cancelled() => return self.check_cancelled().map(|()| None),
         };
         let room = self.spare_room().await?;
         let Some(remake) = self.engine.core.ask(move |node| node.inheritance(&roll, room)).await? else {
-            return Ok(());
+            return Ok(None);
         };
-        let (tally, reporter) = (Arc::clone(&self.tally), self.reporter.clone());
-        let watch: Watch = Arc::new(move |bytes| {
-            tally.downloaded(bytes.min(wanted));
-            !reporter.is_cancelled()
-        });
+        let reporter = self.reporter.clone();
+        let watch: Watch = Arc::new(move |_| !reporter.is_cancelled());
         let mut remaking = Remaking::new(self.engine, remake, self.manners(), watch);
+        let (tap, stripes) = sync_channel(QUEUED_STRIPES);
+        remaking.tap = Some(tap);
+        let opener = self.opener(&record).ok();
+        let pieces = pieces.to_vec();
+        let writer = writer.clone();
+        let writing = blocking(move || write_pieces(stripes, opener?, pieces, &writer));
+        let (downloaded, written) = tokio::join!(self.download(roll, remaking), writing);
+        downloaded.map(|()| written)
+    }
+
+    async fn download(&mut self, roll: RollId, mut remaking: Remaking<'_>) -> Result<(), Failure> {
         while let Some(known) = self.engine.core.ask(move |node| roll_sources(node, &roll)).await? {
             self.check_cancelled()?;
             let may = |source: &Source| source.within_reach && self.troubles.may(source);
@@ -78,7 +107,6 @@ impl Work<'_> {
                 }
             }
         }
-        self.tally.downloaded(0);
         self.tally.note(None);
         Ok(())
     }
@@ -110,6 +138,38 @@ impl Work<'_> {
         })
         .await)
     }
+}
+
+/// Decodes the stripes that have `pieces`, until those are written or the stripes end. A stripe that does not decode ends it too:
+/// the usual read finds out why. Blocks.
+fn write_pieces(
+    stripes: Receiver<Stripe>,
+    opener: Opener,
+    pieces: Vec<Piece>,
+    writer: &Writer,
+) -> Option<Spread> {
+    let mut stripes = stripes.into_iter().peekable();
+    let geometry = stripes.peek()?.geometry;
+    let reader = RollReader::new(geometry, opener).ok()?;
+    let (runs, pieces) = runs(&reader, pieces);
+    let mut spread = Spread::new(pieces);
+    // After a source has failed, the download may begin again with another coding.
+    let mut stripes = stripes.take_while(|stripe| stripe.geometry == geometry);
+    for plan in runs {
+        let mut decoder = reader.read(plan);
+        while let Some(wanted) = decoder.wants() {
+            let Some(stripe) = stripes.find(|stripe| stripe.number == wanted) else { return Some(spread) };
+            let units = Vec::from_iter(stripe.units.iter().map(|(index, unit)| (*index, &unit[..])));
+            let mut is_taken = true;
+            let decoded = decoder.stripe(&units, |offset, bytes| {
+                is_taken = is_taken && spread.write(offset, bytes, writer);
+            });
+            if decoded.is_err() || !is_taken {
+                return Some(spread);
+            }
+        }
+    }
+    Some(spread)
 }
 
 /// What all files of the library take, at most.

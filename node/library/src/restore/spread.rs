@@ -1,13 +1,16 @@
 //! A roll's plaintext, cut and handed to the files that it belongs to.
 
-use super::passes::Piece;
+use bytes::Bytes;
+
+use super::passes::{Job, Piece};
+use super::writer::Writer;
 
 /// Spreads a roll's plaintext to the files that it belongs to.
 pub struct Spread {
     /// By where they begin.
-    pub(super) pieces: Vec<Piece>,
+    pieces: Vec<Piece>,
     /// Bytes that each piece was given.
-    pub(super) given: Vec<u64>,
+    given: Vec<u64>,
     /// Pieces before this one are complete.
     from: usize,
 }
@@ -16,6 +19,30 @@ impl Spread {
     /// Nothing is given yet.
     pub(super) fn new(pieces: Vec<Piece>) -> Self {
         Self { given: vec![0; pieces.len()], pieces, from: 0 }
+    }
+
+    pub(super) fn has_given_any(&self) -> bool {
+        self.given.iter().any(|bytes| *bytes > 0)
+    }
+
+    /// Notes in `jobs` what each was given.
+    pub(super) fn advance(&self, jobs: &mut [Job]) {
+        for (piece, given) in self.pieces.iter().zip(&self.given) {
+            jobs[piece.job].advance(*given);
+        }
+    }
+
+    /// The jobs that have not got all of their pieces.
+    pub(super) fn incomplete(&self) -> impl Iterator<Item = usize> {
+        let pieces = self.pieces.iter().zip(&self.given);
+        pieces
+            .filter(|(piece, given)| **given < piece.plain.end - piece.plain.start)
+            .map(|(piece, _)| piece.job)
+    }
+
+    /// See [`Self::give`].
+    pub(super) fn write(&mut self, offset: u64, bytes: &[u8], writer: &Writer) -> bool {
+        self.give(offset, bytes, |job, cut| writer.bytes(job, Bytes::copy_from_slice(cut)))
     }
 
     /// Hands on what of these bytes belongs to files; `false` when nothing more can be written.

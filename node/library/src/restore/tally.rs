@@ -1,6 +1,6 @@
 //! How far a restore is, told to the caller as it goes.
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use safelight_common::{Progress, Reporter};
@@ -13,8 +13,6 @@ pub struct Tally {
     /// Files were counted already: this is a second time through them.
     again: AtomicBool,
     has_reported_cap: AtomicBool,
-    /// Bytes that count as done and are not written yet.
-    ahead: AtomicU64,
 }
 
 impl Tally {
@@ -26,7 +24,6 @@ impl Tally {
             progress: Mutex::new(progress),
             again: AtomicBool::new(false),
             has_reported_cap: AtomicBool::new(false),
-            ahead: AtomicU64::new(0),
         }
     }
 
@@ -56,19 +53,7 @@ impl Tally {
 
     /// Bytes were written.
     pub fn written(&self, bytes: u64) {
-        self.change(|progress| {
-            let counted = self.ahead.load(Ordering::Relaxed).min(bytes);
-            self.ahead.fetch_sub(counted, Ordering::Relaxed);
-            progress.bytes_done += bytes - counted;
-        });
-    }
-
-    /// So many of the bytes that are written next have been downloaded, which is what takes the time.
-    pub fn downloaded(&self, bytes: u64) {
-        self.change(|progress| {
-            progress.bytes_done =
-                (progress.bytes_done + bytes).saturating_sub(self.ahead.swap(bytes, Ordering::Relaxed))
-        });
+        self.change(|progress| progress.bytes_done += bytes);
     }
 
     /// Bytes that were written do not count.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use futures::FutureExt;
 use parking_lot::Mutex;
 use safelight_common::notice::public;
 use safelight_common::{Failure, NodeError, Reporter, blocking, notice};
@@ -248,8 +249,13 @@ impl<'a> Work<'a> {
         if pieces.is_empty() {
             return Ok(Attempt::Not(Obstacle::new("other files come first", true)));
         }
-        Box::pin(self.inherit(roll, pieces.iter().map(|piece| piece.plain.end - piece.plain.start).sum()))
-            .await?;
+        if let Some(spread) = self.inherit(roll, &pieces, writer).boxed().await?
+            && spread.has_given_any()
+        {
+            spread.advance(jobs);
+            self.take_results(jobs, writer).await?;
+            return Ok(Attempt::Moved);
+        }
         let hand = writer.clone();
         let mut spread = None;
         let attempt = self
@@ -257,22 +263,15 @@ impl<'a> Work<'a> {
                 let (runs, pieces) = runs(reader, pieces);
                 let spread = spread.insert(Arc::new(Mutex::new(Spread::new(pieces))));
                 let spread = Arc::clone(spread);
-                let sink: Sink = Box::new(move |offset, bytes| {
-                    let mut spread = spread.lock();
-                    spread.give(offset, bytes, |job, cut| hand.bytes(job, Bytes::copy_from_slice(cut)))
-                });
+                let sink: Sink = Box::new(move |offset, bytes| spread.lock().write(offset, bytes, &hand));
                 (runs, sink)
             })
             .await?;
         let mut beyond = BTreeSet::new();
         if let Some(spread) = spread {
             let spread = spread.lock();
-            for (piece, given) in spread.pieces.iter().zip(&spread.given) {
-                jobs[piece.job].advance(*given);
-                if matches!(attempt, Attempt::Read) && *given < piece.plain.end - piece.plain.start {
-                    beyond.insert(piece.job);
-                }
-            }
+            spread.advance(jobs);
+            beyond.extend(spread.incomplete().filter(|_| matches!(attempt, Attempt::Read)));
         }
         self.take_results(jobs, writer).await?;
         for number in beyond {

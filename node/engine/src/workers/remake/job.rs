@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
+use std::sync::mpsc::SyncSender;
 
+use bytes::Bytes;
 use safelight_core::code::{FinishedShard, unit_for};
 use safelight_core::event::{Event, Made, Remake};
 use safelight_core::ingest::CodingPlan;
@@ -39,6 +41,15 @@ pub(super) struct Job {
     pub rebuilder: Rebuilder,
     pub shard_bytes: u64,
     pub output: Output,
+    from: Geometry,
+}
+
+/// One stripe of a remaking's sources. Its units have been checked against their shards' hashes.
+pub struct Stripe {
+    pub geometry: Geometry,
+    pub number: u64,
+    /// Each with the index of its shard.
+    pub units: Vec<(u8, Bytes)>,
 }
 
 pub(super) struct Output {
@@ -91,14 +102,15 @@ impl Job {
             let draft = volume.draft(bytes).map_err(|error| error.to_string())?;
             drafts.insert(index, Draft { volume, draft });
         }
-        Ok(Self { plan, rebuilder, shard_bytes: bytes, output: Output { drafts, parts: None } })
+        Ok(Self { plan, rebuilder, shard_bytes: bytes, output: Output { drafts, parts: None }, from })
     }
 
-    /// Reads, decodes, codes and writes the stripes before `end`, for as long as it `goes_on`.
+    /// Reads, decodes, codes and writes the stripes before `end`, for as long as it `goes_on`. `tap` gets each of them, too.
     pub fn run(
         &mut self,
         feeds: &mut [Feed],
         end: u64,
+        tap: Option<&SyncSender<Stripe>>,
         goes_on: &dyn Fn(u64) -> bool,
     ) -> Result<(), Trouble> {
         while let Some(stripe) = self.rebuilder.wants().filter(|stripe| *stripe < end) {
@@ -107,6 +119,11 @@ impl Job {
             }
             for (number, feed) in feeds.iter_mut().enumerate() {
                 feed.advance(stripe, &|| !goes_on(stripe)).map_err(|fault| Trouble::Source(number, fault))?;
+            }
+            if let Some(tap) = tap {
+                let units = feeds.iter().map(|feed| (feed.index, feed.shared_unit(stripe))).collect();
+                // The receiver may have all that it wants.
+                let _ = tap.send(Stripe { geometry: self.from, number: stripe, units });
             }
             let units: Vec<(u8, &[u8])> = feeds.iter().map(|feed| (feed.index, feed.unit(stripe))).collect();
             self.take(&units).map_err(Trouble::Other)?;

@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::ops::Range;
 use std::sync::Arc;
+use std::sync::mpsc::SyncSender;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
@@ -21,6 +22,7 @@ use safelight_proto::id::{CodingId, Hash, VolumeId};
 use safelight_proto::record::Roll;
 use safelight_proto::shard::Geometry;
 
+pub use self::job::Stripe;
 use self::job::{Job, Trouble, settle};
 use super::bucket::Parts;
 use crate::context::Engine;
@@ -168,6 +170,8 @@ pub struct Remaking<'a> {
     priority: ReadPriority,
     watch: Watch,
     originals: Option<Resealer>,
+    /// Gets the stripes as they are read, so that a restore need not read them again.
+    pub tap: Option<SyncSender<Stripe>>,
     /// With the coding that it reads.
     job: Option<(CodingId, Job)>,
     /// The sources of the last attempt, the bytes that each gave, and how it failed.
@@ -176,7 +180,7 @@ pub struct Remaking<'a> {
 
 impl<'a> Remaking<'a> {
     pub fn new(engine: &'a Arc<Engine>, remake: Remake, priority: ReadPriority, watch: Watch) -> Self {
-        Self { engine, remake, priority, watch, originals: None, job: None, reads: Vec::new() }
+        Self { engine, remake, priority, watch, originals: None, tap: None, job: None, reads: Vec::new() }
     }
 
     pub fn has_begun(&self) -> bool {
@@ -250,8 +254,10 @@ impl<'a> Remaking<'a> {
             .for_each(|((.., fault), feed)| *fault = feed.as_ref().err().cloned());
         let Ok(mut feeds) = opened.into_iter().collect::<Result<Vec<Feed>, Fault>>() else { return Ok(job) };
         let watch = Arc::clone(&self.watch);
+        let tap = self.tap.clone();
         let (worked, job, feeds) = blocking(move || {
-            (job.run(&mut feeds, end, &|stripe| watch(stripe * geometry.stripe_len())), job, feeds)
+            let goes_on = |stripe| watch(stripe * geometry.stripe_len());
+            (job.run(&mut feeds, end, tap.as_ref(), &goes_on), job, feeds)
         })
         .await;
         self.reads.iter_mut().zip(feeds).for_each(|((_, bytes, _), feed)| *bytes += feed.taken);
