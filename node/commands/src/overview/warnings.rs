@@ -344,8 +344,10 @@ pub fn gone_for_good(nodes: &[NodeDoc], silent: &[SilentDoc], shoots: &[Arc<Shoo
             "files-lost",
             "Some files cannot be read without a lost computer. A restore of their shoot with `{}` names \
              them, and brings back the others. If none of its drives survived, take those files in again \
-             from their cards, or delete them from the shoot",
-            Step::Restore
+             from their cards. Before you delete any from the shoot, try `{}` with all remaining backup drives. It also \
+             reads damaged pieces, and may rescue most of the files",
+            Step::Restore,
+            Step::SalvageDrives
         )
     })
 }

@@ -86,6 +86,9 @@ impl Checkout {
             while let Some(lists) = sections.next().await? {
                 let hashes = lists.lists.iter().flat_map(|(_, list)| &list.entries).map(|entry| entry.hash);
                 let of_card = HashSet::from_iter(hashes.filter(|hash| contents.contains(hash)));
+                if self.reporter.is_cancelled() && copied.problem.is_some() {
+                    break;
+                }
                 if of_card.is_empty() {
                     continue;
                 }
@@ -150,8 +153,9 @@ fn job_of(
     let engine = &folder.library.engine;
     let listed = Vec::from_iter(listing.files(shown(shoot)));
     let own = folder.recorded(|_, item| {
-        members.has_item(item)
-            || item.file().is_some_and(|file| members.is_named_by(file) && listing.covers(&file.name))
+        // An equal photo of another section is a file of its own, and must not pass for this one's copy.
+        let file = item.file().filter(|file| listing.covers(&file.name));
+        file.is_some_and(|file| members.has_item(item) || members.is_named_by(file))
     })?;
     let mut layout = if matches!(part, Part::Card(_)) {
         Layout::default()

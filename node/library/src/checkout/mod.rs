@@ -21,6 +21,7 @@ mod records;
 mod run;
 pub mod staging;
 pub(crate) mod timelines;
+pub(crate) mod unfinished;
 pub mod writer;
 
 use std::path::PathBuf;

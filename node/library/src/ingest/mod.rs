@@ -102,11 +102,9 @@ use self::worker::Worker;
 use crate::checkout::Checkout;
 use crate::checkout::account::CopiedDoc;
 use crate::checkout::error::WorkingError;
-use crate::checkout::job::Part;
+use crate::checkout::unfinished::UnfinishedCopy;
 use crate::context::Library;
 use crate::deletions::keep_files;
-use crate::moments;
-use crate::naming::Rules;
 use crate::shoots::{ids_named, strictest};
 
 /// Takes files in.
@@ -295,6 +293,11 @@ async fn ingest_with(
         .map_err(|error| Failure::from(NodeError::broke_off("taking photos in", error)))??;
     drop(writing);
     rest_of_card::add_passed_over(&library.engine, &mut taken, &mut files, is_card).await?;
+    let mut unfinished = None;
+    if let Some(Ok(copy)) = &copy {
+        let template = request.options.name_template.clone();
+        unfinished = Some(UnfinishedCopy::note(copy, &shoot.name, &files, template).await);
+    }
     if is_card {
         rest_of_card::check(library, request.paths(), &mut taken, &mut files, reporter).await?;
         let photos = taken.from_elsewhere.values().copied().collect();
@@ -308,16 +311,11 @@ async fn ingest_with(
     if !is_part_of_card {
         expect_card(library, &ids, &card, taken.new + taken.known, reporter).await;
     }
-    let working_copy = match copy {
-        Some(Err(failure)) => Some(CopiedDoc::failed(failure)),
-        Some(Ok(copy)) => {
-            let rules = Rules::of(&library.engine.store, request.options.name_template.as_ref());
-            let card = Part::Card(taken.files.iter().map(|file| file.hash).collect());
-            let copied = copy.bring(&shoot.name, card, rules).await;
-            moments::written(library).await;
-            Some(copied)
+    let working_copy = match (copy, unfinished) {
+        (Some(Ok(copy)), Some(unfinished)) => {
+            Some(unfinished.finish(&copy, taken.files.iter().map(|file| file.hash).collect()).await)
         }
-        None => None,
+        (copy, _) => copy.and_then(Result::err).map(CopiedDoc::failed),
     };
     tokio::task::spawn_blocking(memory::release_free_memory);
     if waits_for_card && stored && taken.failed.is_empty() {

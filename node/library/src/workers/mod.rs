@@ -23,6 +23,7 @@ use safelight_platform::memory;
 
 use crate::backlog_copy::BacklogCopier;
 use crate::checkout::folder::Folder;
+use crate::checkout::unfinished::CopyFinisher;
 use crate::context::Library;
 use crate::drill::schedule;
 use crate::index;
@@ -55,6 +56,7 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
         tasks.start(watch::SharedFolderReport::new(library));
         tasks.start(BacklogCopier::new(library));
         tasks.start(publish::Publisher(Arc::clone(library)));
+        tasks.start(CopyFinisher(Arc::clone(library)));
         tasks.start(schedule::Drills::new(engine));
         tasks.start(crate::originals::check::Checker(Arc::clone(library)));
         crate::originals::find::offer(library);

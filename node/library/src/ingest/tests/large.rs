@@ -6,6 +6,10 @@ use safelight_proto::journal::Item;
 use super::*;
 use crate::browse::index::Builder;
 use crate::checkout::folder::Folder;
+use crate::checkout::staging::mark;
+use crate::checkout::unfinished::UnfinishedCopy;
+use crate::checkout::{Checkout, Manner};
+use crate::folders::refill::count;
 use crate::layout::Today;
 use crate::listing::sections::Sections;
 use crate::listing::{Listing, shown};
@@ -77,9 +81,9 @@ async fn an_ingest_in_sections_gives_the_same_names_numbers_and_index() {
 async fn a_snapshot_that_is_written_in_steps_counts_once() {
     let lab = Lab::with(&["ssd"]).await;
     let folder = Folder::at(lab.library(), &lab.card());
-    for count in [1, CHANGES_AT_A_TIME + 2] {
+    for jobs in [1, CHANGES_AT_A_TIME + 2] {
         let edits =
-            Edits::from_iter((0..count).map(|at| (format!("job {at}").into(), Some(Item::folder(0o755)))));
+            Edits::from_iter((0..jobs).map(|at| (format!("job {at}").into(), Some(Item::folder(0o755)))));
         folder.with(move |folder| folder.state().and_then(|_| folder.record(&edits))).await.unwrap();
         crate::moments::written(lab.library()).await;
     }
@@ -89,4 +93,32 @@ async fn a_snapshot_that_is_written_in_steps_counts_once() {
     let last = history.at(u64::MAX).unwrap();
     assert_eq!(store.tree(history.id, last.id).unwrap().len(), CHANGES_AT_A_TIME + 2);
     assert!(!store.has_unpublished().unwrap());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_working_copy_that_was_noted_and_never_made_is_finished() {
+    let lab = Lab::with(&["ssd"]).await;
+    fill_card(&lab, 1);
+    lab.run("Jones", Settings::default()).await;
+    let engine = &lab.library().engine;
+    let working = lab.dir.path().join("working");
+    mark(&working).unwrap();
+    engine.store.set("working.folder", working.to_str().unwrap()).unwrap();
+
+    let (shoot, listing) = listing_of(&lab, "Jones").await;
+    let card =
+        listing.files(shown(&shoot)).map(|file| (file.places[0].roll, file.places[0].number)).collect();
+    let (reporter, _reports) = Reporter::new(Duration::from_secs(5));
+    let folder = Folder::working(lab.library()).unwrap();
+    let checkout = Checkout::begin(&folder, Manner::Asked, &reporter).await.unwrap();
+    let ingest = engine.scrubs.busy();
+    UnfinishedCopy::note(&checkout, "Jones", &card, None).await;
+    drop(ingest);
+
+    let is_complete = async {
+        while folder.with(count).await.unwrap().files < 36 {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(120), is_complete).await.expect("all files are copied");
 }
