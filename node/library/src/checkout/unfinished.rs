@@ -17,7 +17,6 @@ use super::job::Part;
 use super::{Checkout, Manner};
 use crate::catalogs::local_catalogs_by_id;
 use crate::context::Library;
-use crate::moments;
 use crate::naming::Rules;
 use crate::naming::template::Template;
 use crate::store::with_store;
@@ -56,11 +55,8 @@ impl UnfinishedCopy {
     }
 
     async fn copy(&self, checkout: &Checkout, contents: HashSet<Hash>) -> CopiedDoc {
-        let library = &checkout.mounted.folder.library;
-        let rules = Rules::of(&library.engine.store, self.template.as_ref());
-        let copied = checkout.bring(&self.shoot, Part::Card(contents), rules).await;
-        moments::written(library).await;
-        copied
+        let rules = Rules::of(checkout.mounted.folder.store(), self.template.as_ref());
+        checkout.bring(&self.shoot, Part::Card(contents), rules).await
     }
 
     async fn forget(self, library: &Library) {

@@ -105,6 +105,7 @@ use crate::checkout::error::WorkingError;
 use crate::checkout::unfinished::UnfinishedCopy;
 use crate::context::Library;
 use crate::deletions::keep_files;
+use crate::moments;
 use crate::shoots::{ids_named, strictest};
 
 /// Takes files in.
@@ -313,7 +314,9 @@ async fn ingest_with(
     }
     let working_copy = match (copy, unfinished) {
         (Some(Ok(copy)), Some(unfinished)) => {
-            Some(unfinished.finish(&copy, taken.files.iter().map(|file| file.hash).collect()).await)
+            let copied = unfinished.finish(&copy, taken.files.iter().map(|file| file.hash).collect()).await;
+            moments::written(library).await;
+            Some(copied)
         }
         (copy, _) => copy.and_then(Result::err).map(CopiedDoc::failed),
     };

@@ -22,6 +22,9 @@ use crate::context::Library;
 
 /// The pause after a run is so many times as long as the run.
 const PAUSE_FACTOR: u32 = 30;
+/// If more files than this have left a folder, the search for them waits for the end of its restore. That search takes 2 kB for
+/// each, and the restore is probably bringing them back.
+const MAX_SEARCHED_IN_RESTORE: usize = 10_000;
 
 pub fn note_leaving(folder: &Folder, scan: &Scan, next: &Snapshot) {
     let left = seen_leaving(scan, next);
@@ -65,6 +68,10 @@ impl Worker for MovedJobs {
 
 /// Blocks.
 fn accept_moves(folder: &Folder) -> Result<(), Failure> {
+    let is_restoring = folder.shared.restores.load(Ordering::Relaxed) > 0;
+    if is_restoring && folder.shared.seen_leaving.lock().len() > MAX_SEARCHED_IN_RESTORE {
+        return Ok(());
+    }
     // A checkout holds the lock for long, and a drive that hangs for ever.
     let Some(_alone) = folder.shared.lock.try_lock_for(timing().file_settled) else { return Ok(()) };
     let mut seen = folder.shared.seen_leaving.lock().clone();
