@@ -56,6 +56,7 @@ pub mod rekey;
 pub mod remove;
 pub mod retire;
 pub mod rule;
+pub mod runtime;
 pub mod serving;
 pub mod shoot;
 pub mod shoots;

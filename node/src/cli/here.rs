@@ -3,7 +3,8 @@
 use std::thread;
 use std::time::Duration;
 
-use safelight_common::{Failure, NodeError, Reporter};
+use safelight_commands::runtime::{STACK_BYTES, new_runtime};
+use safelight_common::{Failure, Reporter};
 use tokio::runtime::Runtime;
 
 use super::progress::Display;
@@ -17,7 +18,8 @@ const LOOK_PAUSE: Duration = Duration::from_millis(100);
 pub fn attend<T: Send>(patience: Duration, work: impl FnOnce(&Reporter) -> T + Send) -> T {
     let (reporter, reports) = Reporter::new(patience);
     thread::scope(|scope| {
-        let working = scope.spawn(move || work(&reporter));
+        let worker = thread::Builder::new().stack_size(STACK_BYTES);
+        let working = worker.spawn_scoped(scope, move || work(&reporter)).expect("a command gets its thread");
         let mut display = Display::new();
         loop {
             let over = working.is_finished();
@@ -38,8 +40,7 @@ pub fn block_on<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, 
 
 /// Lends a runtime to `work`, whose background tasks go on between its steps.
 pub fn with_runtime<T>(work: impl FnOnce(&Runtime) -> Result<T, Failure>) -> Result<T, Failure> {
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
+    let runtime = new_runtime()?;
     let done = work(&runtime);
     // What still runs in the background has nothing to say any more.
     runtime.shutdown_timeout(SHUTDOWN);

@@ -15,6 +15,7 @@ use self::former::{advise_on_silent, note_silent_studios};
 use crate::accounts::People;
 use crate::alerts::event::Marker;
 use crate::alerts::notifier::Notifier;
+use crate::runtime::new_runtime;
 use crate::takeover::{Heir, Takeover, TakeoverDoc};
 use safelight_library::journal::read_new;
 use std::net::SocketAddr;
@@ -131,8 +132,7 @@ pub fn recover(
     phrase: &RecoveryPhrase,
     reporter: &Reporter,
 ) -> Result<Recovered, Failure> {
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
+    let runtime = new_runtime()?;
     let recovered = runtime.block_on(Box::pin(run(recovery, phrase, reporter)));
     runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
     recovered

@@ -67,7 +67,7 @@ impl Work<'_> {
         let pieces = pieces.to_vec();
         let writer = writer.clone();
         let writing = blocking(move || write_pieces(stripes, opener?, pieces, &writer));
-        let (downloaded, written) = tokio::join!(self.download(roll, remaking), writing);
+        let (downloaded, written) = tokio::join!(Box::pin(self.download(roll, remaking)), writing);
         downloaded.map(|()| written)
     }
 
