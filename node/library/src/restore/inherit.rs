@@ -25,7 +25,7 @@ use super::spread::Spread;
 use super::work::Work;
 use super::writer::Writer;
 
-/// Stripes that wait to be decoded. Each has at most 256 KiB of each source.
+/// Stripes that wait to be decoded. They share their memory with the sources' buffers.
 const QUEUED_STRIPES: usize = 4;
 
 impl Work<'_> {
