@@ -32,13 +32,13 @@ type Listing = Vec<(Vec<u8>, Found)>;
 /// Which folders stay in the scan.
 #[derive(Clone, Copy)]
 pub enum Keep<'a> {
-    /// Those that need a decision, or that lack files.
+    /// Folders that need a decision, or that have missing files.
     Undecided,
-    /// The same, without those that only wait for their missing files.
+    /// Folders that need a decision. Missing files alone do not keep a folder.
     Changed,
-    /// Also those without a change, as a checkout needs them.
+    /// All scanned folders, as a checkout needs them.
     All,
-    /// The same, but of the unchanged files in a large folder only these. The others are [`Scan::omitted`].
+    /// All scanned folders. A large folder keeps only the unchanged files that pass this filter; the others are [`Scan::omitted`].
     Needed(&'a dyn Fn(&[u8], &FileItem) -> bool),
 }
 
@@ -78,9 +78,9 @@ pub struct Count {
 pub struct Scan {
     /// The folders that were kept. The next scan has to cover them.
     pub open: BTreeSet<Path>,
-    /// The records in those.
+    /// The records of the kept folders.
     pub recorded: Tree,
-    /// What lies in those.
+    /// The directory entries of the kept folders.
     pub found: BTreeMap<Path, Found>,
     /// Where the two differ.
     pub changed: BTreeSet<Path>,
@@ -102,7 +102,7 @@ pub struct Scan {
 #[derive(Clone, Copy, PartialEq)]
 enum Visit {
     Listed,
-    /// It is left out by this rule. Files that have records all the same, as from an import, are still followed.
+    /// This rule excludes the folder. Files in it that already have records, as from an import, are still tracked.
     LeftOut(&'static str),
     Gone,
     /// The owner has left it out, so its records end.

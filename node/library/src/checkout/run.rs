@@ -37,7 +37,7 @@ pub(super) struct Run {
     read: Mutex<HashMap<(Path, Stat), Option<Hash>>>,
     /// Why contents did not come, by their hashes in hex.
     unfetched: HashMap<String, Notice>,
-    /// What is not known yet counts as possible.
+    /// While planning, unchecked contents count as available. This is false for the plan that is carried out.
     is_hopeful: bool,
 }
 
@@ -180,10 +180,8 @@ impl Run {
         let staging = self.of.staging().await?;
         let (contents, target) = blocking(move || {
             contents.retain(|content| !staging.path(content.hash).exists());
-            let (needed, space) = (
-                contents.iter().map(|content| content.bytes).sum(),
-                Space::of(&staging.dir).map_err(unwritable)?,
-            );
+            let needed = contents.iter().map(|content| content.bytes).sum();
+            let space = Space::of(&staging.dir).map_err(unwritable)?;
             if needed > room_for_files(space) {
                 return Err(Failure::from(WorkingError::FolderFull { needed: bytes(needed) }));
             }

@@ -207,7 +207,8 @@ impl Studio {
         if !self.locate(is_marked, world) {
             return Ok(false);
         }
-        let (scan, package_now) = (self.scan(Keep::Undecided, world), of_package(self.drive.contents()));
+        let scan = self.scan(Keep::Undecided, world);
+        let package_now = of_package(self.drive.contents());
         self.settling.observe(&scan, world.truth.tick().into(), 1);
         self.settling.try_again();
         let mut hands = Hands::new(&mut self.drive, &mut world.truth, mishap);
