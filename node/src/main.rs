@@ -17,7 +17,7 @@ fn main() -> std::process::ExitCode {
     // Before anything else: there is no secret in this process yet.
     if let Err(error) = secrets::protect_memory() {
         screen::tell(&format!(
-            "safelight: after a crash the system may store the keys that this program works with: {error}"
+            "safelight: after a crash, the system may save this program's keys in a core dump: {error}"
         ));
     }
     if std::env::args_os().nth(1).is_some_and(|word| word == media::CHILD) {

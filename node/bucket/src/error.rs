@@ -35,15 +35,15 @@ pub enum BucketError {
     Refused { action: &'static str, said: String },
     #[error("the provider cannot {action}")]
     NotOffered { action: &'static str },
-    #[error("the server at that address does not answer like a bucket")]
+    #[error("the server at that address is not an S3 bucket")]
     NotS3,
-    #[error("the provider keeps the files in an archive class, from which they cannot be read at once")]
+    #[error("the provider has moved the files to archive storage, where they cannot be read immediately")]
     ArchiveClass,
-    #[error("the provider sends back other bytes than were stored")]
+    #[error("the provider returned different data than was stored")]
     WrongBytes,
     #[error("the bucket belongs to another library")]
     OtherLibrary,
-    #[error("the bucket holds nothing of the library that these 24 words open")]
+    #[error("the bucket has no library for these 24 words")]
     NoLibrary,
     #[error("another computer has taken the bucket over")]
     TakenOver,
@@ -51,7 +51,7 @@ pub enum BucketError {
     CannotLock { reason: String },
     #[error("the bucket has more than {most} files")]
     TooManyObjects { most: usize },
-    #[error("the bucket has reached the capacity that you gave it")]
+    #[error("the bucket has reached the storage limit that you set")]
     BucketFull,
     #[error("a file is missing from the bucket")]
     ObjectMissing,
@@ -125,7 +125,7 @@ impl Explain for BucketError {
                 "check that the account is paid, and that the keys may list, read, write and delete. For a lock they also set retention"
             }
             Self::SpendingCap { .. } => "raise the cap at the provider",
-            Self::ProviderBusy { .. } | Self::WrongBytes => "if it lasts, ask the provider",
+            Self::ProviderBusy { .. } | Self::WrongBytes => "if this continues, contact the provider",
             Self::Unreachable { .. } => "check the address and the internet connection",
             Self::ArchiveClass => {
                 "at the provider, remove the rule that archives files, and restore them to the standard class"

@@ -18,7 +18,7 @@ const LOCK_MS: u64 = 60_000;
 
 const NO_VERSIONS: &str = "These keys may not list earlier versions (s3:ListBucketVersions). If the bucket keeps those, they stay on your bill, and Safelight can neither lock them nor fall back on them.";
 const NO_DELETING: &str = "These keys may not delete (s3:DeleteObject, s3:DeleteObjectVersion), so photos that you erase stay on your bill.";
-const NO_RESUMING: &str = "With the right s3:ListMultipartUploadParts, a large piece would go on where it was interrupted, and not begin again.";
+const NO_RESUMING: &str = "With the permission s3:ListMultipartUploadParts, interrupted uploads would resume instead of starting over.";
 const NO_TIDYING: &str = "With the rights s3:ListBucketMultipartUploads and s3:AbortMultipartUpload, Safelight would remove unfinished uploads, which you pay for.";
 
 pub struct Probed {
@@ -63,7 +63,7 @@ pub async fn probe(client: &Client, library: LibraryId) -> Result<Probed> {
         Err(error) if error.is_transient() => return Err(error),
         Err(error) => Err(BucketError::CannotLock { reason: error.to_string() }),
         Ok(false) => Err(BucketError::CannotLock {
-            reason: "the provider accepts a lock and does not keep to it".into(),
+            reason: "the provider accepts a lock but does not enforce it".into(),
         }),
         Ok(true) => Ok(()),
     };

@@ -37,7 +37,7 @@ impl BacklogReport {
 }
 
 impl Worker for BacklogReport {
-    const JOB: Job = Job { name: "backlog-report", activity: "telling others what is not backed up" };
+    const JOB: Job = Job { name: "backlog-report", activity: "reporting unsaved files to your other computers" };
 
     fn signals(&self) -> Vec<&Signal> {
         let Library { backlog, watches, .. } = &*self.library;

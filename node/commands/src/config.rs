@@ -109,7 +109,7 @@ pub struct SettingDoc {
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum SettingError {
-    #[error("there is no setting '{key}'; there are {known}")]
+    #[error("'{key}' is not a setting. The settings are: {known}")]
     NoSuchSetting { key: String, known: String },
     #[error("{reason}")]
     NotAValue { reason: String },

@@ -153,8 +153,8 @@ fn warning(typed: &str, meant: &[Excluded], folders: &[Folder]) -> Result<Option
         (true, None) => None,
         (true, Some(guess)) => Some(notice!(
             "pattern-has-brackets",
-            "Brackets in a pattern stand for a choice, so {} leaves out other files than those with that very name. To leave out \
-             those, remove this pattern and use: {}",
+            "Square brackets in a pattern match any one of the characters inside, so {} does not match files \
+             with exactly that name. To exclude those files, remove this pattern and use: {}",
             typed,
             guess
         )),
@@ -174,7 +174,7 @@ fn warning(typed: &str, meant: &[Excluded], folders: &[Folder]) -> Result<Option
 }
 
 fn too_many() -> String {
-    format!("one computer has at most {MAX_PATTERNS} patterns")
+    format!("a computer can have up to {MAX_PATTERNS} patterns")
 }
 
 fn change(all: &mut Vec<Excluded>, named: Vec<Excluded>, remove: bool) -> Result<(), String> {
@@ -186,7 +186,7 @@ fn change(all: &mut Vec<Excluded>, named: Vec<Excluded>, remove: bool) -> Result
             return Err(format!("'{}' is not among your patterns", one.pattern));
         }
         Exclusions::new(std::slice::from_ref(&one.pattern))
-            .map_err(|why| format!("that is no pattern: {why}"))?;
+            .map_err(|why| format!("that is not a valid pattern: {why}"))?;
         all.extend((!remove).then_some(one));
     }
     if all.len() > MAX_PATTERNS { Err(too_many()) } else { Ok(()) }

@@ -202,11 +202,11 @@ fn whose(node: &Node, vaults: &BTreeSet<NodeId>, verb: &str, what: &Selection) -
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum InboxError {
-    #[error("nothing of '{shoot}' waits in the inbox, or that fits several shoots")]
+    #[error("the inbox has no photos of '{shoot}', or that name matches several shoots")]
     NothingOf { shoot: String },
-    #[error("nothing that '{vault}' took in there waits in the inbox")]
+    #[error("the inbox has no photos that '{vault}' imported into that shoot")]
     NothingFrom { vault: String },
-    #[error("several computers took photos in there. Whose do you mean: {vaults}?")]
+    #[error("several computers imported photos into that shoot. Choose one of: {vaults}")]
     SeveralVaults { vaults: String, commands: Notice },
 }
 

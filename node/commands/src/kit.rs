@@ -113,8 +113,8 @@ pub const INSTRUCTIONS: [Block; 11] = [
     Block::Heading("If the studio is gone and other computers still run"),
     Block::Text(WHAT_MUST_SURVIVE),
     Block::Text(
-        "Install Safelight on a new computer, open it and choose “Recover a library”. Give\n\
-         it the words and one of the addresses. Or write the 24 words into a file named\n\
+        "Install Safelight on a new computer, open it and start a recovery. Enter\n\
+         your 24 words and one of the addresses. Or write the 24 words into a file named\n\
          phrase.txt and run the command below. Leave out --peer ADDRESS if a computer is\n\
          in the same home or office.",
     ),
@@ -129,11 +129,11 @@ pub const INSTRUCTIONS: [Block; 11] = [
     ),
     Block::Heading("If no computer runs any more, but drives are left"),
     Block::Text(
-        "Every drive has plain files that explain themselves. Any set of drives that held\n\
-         enough of a shoot brings it back, with no network and no database:",
+        "Any set of backup drives that holds enough of a shoot can restore it. You need\n\
+         no network and no other computer:",
     ),
     Block::Command("safelight salvage DRIVE-1 DRIVE-2 --phrase-file phrase.txt --to FOLDER"),
-    Block::Text("Copies of drives will do, and so will damaged ones: what can be read is used."),
+    Block::Text("Copies of drives work too, and so do damaged drives: Safelight uses what it can read."),
     Block::Heading("Afterwards"),
     Block::Text("Delete phrase.txt, if you made it."),
 ];
@@ -141,10 +141,10 @@ pub const INSTRUCTIONS: [Block; 11] = [
 /// How to come back from the buckets, which stand above it with room for their keys.
 pub const BUCKET_INSTRUCTIONS: [Block; 4] = [
     Block::Text(
-        "Keys that are only on the studio's computer are lost with it. Write down keys that\n\
-         may read, or how you sign in at the provider to make new ones. With the 24 words,\n\
-         a bucket's address and its keys you need no other computer to get back in. Choose\n\
-         “Recover a library”, or write key id and secret on two lines into keys.txt and run:",
+        "Bucket keys that exist only on your computer are lost with it. Write down keys with\n\
+         read access, or how to sign in at the provider and create new ones. Your 24 words,\n\
+         a bucket's address and its keys are enough to recover. Start a recovery in Safelight,\n\
+         or write the key id and the secret on two lines in keys.txt and run:",
     ),
     Block::Command(
         "safelight recover --phrase-file phrase.txt --bucket ADDRESS --keys-file keys.txt \\\n    \
@@ -164,7 +164,7 @@ pub fn computers(status: &StatusDoc) -> Vec<NodeDoc> {
 }
 
 /// Marks an address that works only on its own network.
-pub const ONLY_LOCAL: &str = "(only in its own home or office)";
+pub const ONLY_LOCAL: &str = "(works only on its local network)";
 
 /// The addresses of `node` as people type them, each with whether it is local only. Those that work anywhere come first.
 pub fn addresses(node: &NodeDoc) -> Vec<(String, bool)> {

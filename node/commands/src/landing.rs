@@ -164,7 +164,7 @@ pub enum LandingError {
     BadNaming { reason: String },
     #[error("there is no landing folder '{folder}'")]
     NoLanding { folder: String },
-    #[error("one computer has at most {most} landing folders")]
+    #[error("a computer can have up to {most} landing folders")]
     TooManyLandings { most: usize },
 }
 
@@ -176,7 +176,7 @@ impl Explain for LandingError {
             }
             Self::BadNaming { .. } => notice!("`{}` explains templates", Step::NamingHelp),
             Self::NoLanding { .. } => {
-                notice!("`{}` lists the folders, `{}` makes one", Step::Landing, Step::AddLanding)
+                notice!("`{}` lists the folders. To create one: {}", Step::Landing, Step::AddLanding)
             }
             Self::TooManyLandings { .. } => notice!("remove one first: {}", Step::RemoveLanding),
         })

@@ -83,14 +83,14 @@ impl Action for Lockout {
                 !app.people.now().await.people.is_empty()
                     || others.iter().any(|other| !other.parts.roster().people.is_empty()),
                 notice!(
-                    "a short password can be worked out from the copy. Give new ones to everybody in `{}`",
+                    "a thief can guess short passwords from the stolen data. Give everybody a new password: {}",
                     Step::People
                 ),
             ),
             (
                 app.notifier.has_ways() || others.iter().any(|other| other.parts.0.contains_key(WAYS)),
                 notice!(
-                    "change the mail passwords, topics and addresses of the alerts in `{}`",
+                    "change the mail passwords, topics and addresses of your alerts: {}",
                     Step::Alerts
                 ),
             ),
@@ -112,9 +112,8 @@ async fn on_other_studios(app: &App) -> Result<Option<Notice>, Failure> {
     let names = names.await?;
     Ok((!names.is_empty()).then(|| {
         notice!(
-            "links and sign-ins on {} work until this news arrives there. Keep both sides on and \
-             connected, update Safelight there if it is older than 0.5.0, and check there that no link is \
-             left",
+            "links and sign-ins on {} keep working until it receives this change. Keep both computers online, \
+             update Safelight there if it is older than 0.5.0, and check there that no link is left",
             public(&plain(&names.join(", ")))
         )
     }))
@@ -143,7 +142,7 @@ impl Withdrawals {
 }
 
 impl Worker for Withdrawals {
-    const JOB: Job = Job { name: "withdrawals", activity: "ending what other studios have withdrawn" };
+    const JOB: Job = Job { name: "withdrawals", activity: "ending links that other studios have withdrawn" };
 
     fn signals(&self) -> Vec<&Signal> {
         vec![self.app.engine.store.journal_changed()]

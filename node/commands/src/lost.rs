@@ -37,12 +37,12 @@ impl Action for DeclareLost {
     type Document = LostDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<LostDoc>, Failure> {
-        studio_only(&app.engine, "give up another computer")?;
+        studio_only(&app.engine, "report another computer as lost")?;
         if let LostSubject::Node(name) = &self.what
             && orphans::give_up(&app.engine, name).await?
         {
             reporter.notice(notice!(
-                "The bucket {} is given up. Nothing in it was deleted.",
+                "Safelight no longer uses the bucket {}. Nothing in it was deleted.",
                 public(&plain(name))
             ));
             let verdict = snapshot(app, Shoots::All).await?.verdict;
@@ -70,8 +70,8 @@ impl Action for DeclareLost {
         for backlog in backlogs.iter().filter(|backlog| found.iter().any(|id| id.to_string() == backlog.node))
         {
             reporter.notice(notice!(
-                "{} had {} not backed up, which Safelight no longer counts. Keep its cards and drives if you \
-                 still have them, and take them in here.",
+                "{} had {} not backed up. If you still have its cards and drives, keep them and import those \
+                 files here.",
                 public(&plain(&backlog.name)),
                 public(&counted(backlog.files, "file", "files"))
             ));
@@ -173,7 +173,7 @@ pub struct LostDoc {
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum LostError {
-    #[error("this is the computer you are at; it is not lost")]
+    #[error("you cannot report the computer that you are using as lost")]
     ItIsThisOne,
     #[error("{name} is online, so it is not lost")]
     IsOnline { name: String },
@@ -188,6 +188,6 @@ impl Explain for LostError {
     }
 
     fn next(&self) -> Option<Notice> {
-        matches!(self, Self::IsOnline { .. }).then(|| "switch it off first if you want to give it up".into())
+        matches!(self, Self::IsOnline { .. }).then(|| "turn it off first if you want to report it as lost".into())
     }
 }

@@ -121,7 +121,7 @@ fn seen_at(node: &Node, id: NodeId) -> Option<Site> {
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum MovedError {
-    #[error("{node} counts at its own place already")]
+    #[error("{node} already counts as being at its own place")]
     IsAtItsPlace { node: String },
 }
 

@@ -51,7 +51,7 @@ pub(crate) struct Mover {
 }
 
 impl Worker for Mover {
-    const JOB: Job = Job { name: "moving", activity: "taking your old computer's place" };
+    const JOB: Job = Job { name: "moving", activity: "taking over from your old computer" };
 
     fn signals(&self) -> Vec<&Signal> {
         vec![self.app.engine.core.changed(), self.app.engine.store.settings_changed()]
@@ -63,7 +63,7 @@ impl Worker for Mover {
             if let Err(failure) = Box::pin(self.on_the_new(old, &mut moves)).await {
                 moves.steps.push(notice!(
                     "moving",
-                    "The move from your old computer is held up, so keep that: {}",
+                    "The move from your old computer is delayed. Do not wipe it yet: {}",
                     failure.message
                 ));
             }
@@ -100,8 +100,8 @@ impl Mover {
             self.retire_when_done().await?;
         }
         Ok(heir.map(|name| match given {
-            None => notice!("hand-over", "{} replaces this computer. If you asked for that, stop sorting and culling here, and give it your backup drives and buckets: {}", public(&plain(&name)), Step::HandOver { node: engine.name.clone() }),
-            Some(_) => notice!("moving", "Work on {} from now on. Leave this computer on until that one says that you may wipe it", public(&plain(&name))),
+            None => notice!("hand-over", "{} replaces this computer. If you asked for that, stop sorting and culling here, and hand over your backup drives and buckets: {}", public(&plain(&name)), Step::HandOver { node: engine.name.clone() }),
+            Some(_) => notice!("moving", "Work on {} from now on. Leave this computer on until the new one says that you may wipe it", public(&plain(&name))),
         }))
     }
 

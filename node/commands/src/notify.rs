@@ -114,7 +114,7 @@ async fn test(app: &App, way: &Way, from: &str, safe: bool) -> TestDoc {
     let message = Message::test(getrandom::u64().unwrap_or_default(), wall_millis(), from);
     let result = match way.how {
         // Whoever gets it would take it for a sign that all is safe.
-        How::Ping { .. } if !safe => Err("not all photos are safe now, and a ping would say so".into()),
+        How::Ping { .. } if !safe => Err("no ping was sent, because not all photos are safe".into()),
         _ => send(&way.how, &message).await,
     };
     if result.is_ok() {
@@ -200,13 +200,13 @@ pub struct TestDoc {
 pub enum NotifyError {
     #[error("{reason}; nothing was changed")]
     NotAWay { reason: String },
-    #[error("there are {most} ways already; nothing was changed")]
+    #[error("you have the maximum of {most} alerts; nothing was changed")]
     TooManyWays { most: usize },
-    #[error("there is no way called '{name}'; there are: {known}")]
+    #[error("there is no alert called '{name}'. Your alerts are: {known}")]
     NoSuchWay { name: String, known: String },
-    #[error("nobody is told of anything yet")]
+    #[error("no alerts are set up yet")]
     NoWays,
-    #[error("this cannot be written into Safelight's data folder: {reason}")]
+    #[error("Safelight cannot write to its data folder: {reason}")]
     NotKept { reason: String },
 }
 

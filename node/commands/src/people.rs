@@ -116,11 +116,11 @@ impl Action for PeopleRemove {
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum PeopleError {
-    #[error("a person's name has 1 to {most_bytes} bytes, and no colon")]
+    #[error("a name must have 1 to {most_bytes} bytes and no colon")]
     NotAPerson { most_bytes: usize },
     #[error("a password needs {least} characters or more")]
     ShortPassword { least: usize },
-    #[error("{most} people can sign in here, and no more")]
+    #[error("up to {most} people can sign in on this computer")]
     TooManyPeople { most: usize },
     #[error("nobody is called '{name}' here")]
     NoSuchPerson { name: String },
@@ -130,9 +130,9 @@ impl Explain for PeopleError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NotAPerson { .. } => "choose another name".into(),
-            Self::ShortPassword { .. } => "three or four words make a good one".into(),
+            Self::ShortPassword { .. } => "three or four words make a good password".into(),
             Self::TooManyPeople { .. } | Self::NoSuchPerson { .. } => {
-                notice!("see who is there: {}", Step::People)
+                notice!("to see who can sign in: {}", Step::People)
             }
         })
     }

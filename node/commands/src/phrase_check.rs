@@ -82,15 +82,15 @@ fn check(engine: &Engine, typed: &PhraseText) -> Result<(), Failure> {
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum CheckError {
-    #[error("these are not the words that were asked for. Your photos are safe as long as this studio runs")]
+    #[error("those words do not match. Your photos stay accessible as long as this computer works")]
     WrongWords,
 }
 
 impl Explain for CheckError {
     fn next(&self) -> Option<Notice> {
         Some(notice!(
-            "look at the numbers beside the words and try again: {}. If the sheet is of another \
-             library or gone, get new words while this studio still runs",
+            "check the numbers beside the words and try again: {}. If the sheet is lost or belongs to another \
+             library, get new words while this computer still works",
             Step::CheckPhrase
         ))
     }

@@ -48,7 +48,7 @@ impl RecoveryState {
         let describe = |(folder, state): (&PathBuf, &FolderState)| match state {
             FolderState::Running(activity, _) => notice!(
                 "recovery-goes-on",
-                "The recovery into {} goes on by itself: {}",
+                "The recovery into {} is running. Current step: {}",
                 plain(&folder.display().to_string()),
                 activity.clone()
             ),

@@ -93,9 +93,9 @@ fn succession(
 enum RekeyError {
     #[error("{reason}; nothing was changed")]
     IsRunning { reason: String },
-    #[error("only a studio gets a new key this way, and this computer is a vault; nothing was changed")]
+    #[error("this computer is a vault, and only a studio can get a new key this way; nothing was changed")]
     IsAVault,
-    #[error("this studio was removed from the library, and gets no new key; nothing was changed")]
+    #[error("this studio was removed from the library, so it cannot get a new key; nothing was changed")]
     WasRemoved,
 }
 
@@ -104,11 +104,11 @@ impl Explain for RekeyError {
         Some(match self {
             Self::IsRunning { .. } => "stop it, run this command again, and start it again".into(),
             Self::IsAVault => notice!(
-                "shut it out with `{}` on a studio, and invite it again, with a new data folder and its old drives",
+                "remove it on a studio with `{}`. Then invite it again, with a new data folder and its old drives",
                 Step::Remove.there()
             ),
             Self::WasRemoved => notice!(
-                "set this computer up anew, with a new data folder: `{}`, or `{}` with a studio's code",
+                "set this computer up again with a new data folder: `{}`, or `{}` with a code from a studio",
                 Step::Recover,
                 Step::Join
             ),

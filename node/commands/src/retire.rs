@@ -48,7 +48,7 @@ impl Action for Retire {
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
         let id = node_named(&app.engine, &self.node).await?;
         if !app.engine.has_reading_key() && id != app.engine.me {
-            return Err(RightsError::StudioOnly { what: "let another computer leave".into() }.into());
+            return Err(RightsError::StudioOnly { what: "retire another computer".into() }.into());
         }
         bucket::refresh(&app.engine, Leaver::Node(id), reporter).await?;
         if id == app.engine.me {
@@ -91,8 +91,8 @@ pub(crate) async fn hand_over_late(app: &Arc<App>) -> Result<(), Failure> {
 pub(crate) fn buckets_left(node: &Node, leaver: NodeId) -> Vec<Notice> {
     let advise = |address: String| {
         notice!(
-            "{} looks after the bucket {}, which needs another computer. It moves to the one that replaces it with `{}`. \
-             Or add it on a computer that stays: {}",
+            "{} manages the bucket {}, so another computer must take that over. If you are replacing it, take \
+             over on the new computer: {}. Otherwise add the bucket on a computer that stays: {}",
             public(&plain(&node.name_of(&leaver))),
             public(&address),
             Step::Takeover.there(),
@@ -122,7 +122,7 @@ async fn hand_over(app: &Arc<App>, reporter: &Reporter) -> Result<bool, Failure>
         copy::write(app).await?;
     }
     reporter.notice(format!(
-        "{} gets this computer's backup drives, and the keys of its buckets. It tells you the next steps.",
+        "{} gets this computer's backup drives and bucket keys. It will show you the next steps.",
         plain(&name)
     ));
     Ok(has_any)
@@ -143,7 +143,7 @@ async fn tell_folders(app: &App, leaver: NodeId, reporter: &Reporter) -> Result<
     if !folders.is_empty() {
         let name = plain(&engine.core.ask(move |node| node.name_of(&leaver)).await?);
         reporter.notice(notice!(
-            "On {}, new work in {} is no longer backed up. To go on with it, use `{}` on a computer that stays.",
+            "On {}, new work in {} is no longer backed up. To continue on a computer that stays: {}",
             name,
             sample(&folders),
             Step::Takeover
@@ -161,7 +161,7 @@ async fn tell_links(engine: &Arc<Engine>, leaver: NodeId, reporter: &Reporter) -
         let count = links.iter().filter(|link| !links::has_expired(link)).count() as u64;
         let next = match count {
             1.. if studio == leaver => {
-                notice!("Before it goes, use `{}` on a studio that stays", Step::Takeover)
+                notice!("Before you turn it off, use `{}` on a studio that stays", Step::Takeover)
             }
             1.. if gateway == Some(leaver) => {
                 "Choose another gateway, and send your clients the new addresses".into()

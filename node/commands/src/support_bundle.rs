@@ -28,10 +28,10 @@ const HIDDEN: &str = "[a shoot]";
 const CONTENTS: [&str; 7] = [
     "the version of Safelight",
     "this computer's settings, without passwords and addresses of people",
-    "how well the photos are protected: numbers, without names of shoots",
-    "names, places and network addresses of your computers, and when they answered",
-    "your drives: kind, size, age, folder, and how they are",
-    "what is being copied, and how rehearsals went",
+    "how well your photos are protected, without names of shoots",
+    "the names, places and network addresses of your computers, and when they were last online",
+    "the type, size, age, folder and state of your drives",
+    "current transfers, and the results of restore tests",
     "the last lines of the log, if there are any",
 ];
 

@@ -38,7 +38,7 @@ impl Action for WatchAdd {
     type Document = WatchDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
-        studio_only(&app.engine, "watch folders: it cannot see what it has taken in")?;
+        studio_only(&app.engine, "watch folders, because it cannot read photos")?;
         let folder = self.folder.path.as_path().to_owned();
         let path = folder.display().to_string();
         if !blocking(move || folder.is_dir()).await {
@@ -111,7 +111,7 @@ impl Action for WatchCards {
     type Document = WatchDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
-        studio_only(&app.engine, "watch for cards: it cannot see what it has taken in")?;
+        studio_only(&app.engine, "watch for cards, because it cannot read photos")?;
         change(&app.library, |watching| {
             watching.cards = self.cards;
             Ok(())
@@ -326,7 +326,7 @@ pub enum WatchError {
     NoFolder { path: String },
     #[error("{path} is not watched")]
     NotWatched { path: String },
-    #[error("one computer watches at most {most} folders")]
+    #[error("a computer can watch up to {most} folders")]
     TooMany { most: usize },
     #[error("nothing at {paths} is waiting to be backed up, so nothing was left out")]
     NothingToLeaveOut { paths: String },
@@ -335,10 +335,10 @@ pub enum WatchError {
 impl Explain for WatchError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::NoFolder { .. } => "make it first, or mount its drive".into(),
+            Self::NoFolder { .. } => "create the folder first, or plug in its drive".into(),
             Self::NotWatched { .. } => notice!("`{}` lists the folders", Step::Watches),
             Self::NothingToLeaveOut { .. } => notice!("`{}` names what is not backed up", Step::Status),
-            Self::TooMany { .. } => "watch a folder that the others lie in".into(),
+            Self::TooMany { .. } => "watch a parent folder that contains the others".into(),
         })
     }
 }

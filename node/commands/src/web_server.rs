@@ -80,13 +80,13 @@ impl WayDoc {
     /// All that the owner has to know before passing the link on, in sentences.
     pub fn told(&self) -> Vec<Notice> {
         let mut told = vec![match (self.reach, &self.left) {
-            (Reach::ThisComputer, _) => "It opens only on this computer: your client cannot open it.".into(),
+            (Reach::ThisComputer, _) => "It opens only on this computer, so your client cannot open it.".into(),
             (Reach::ThisNetwork, _) => {
-                "It opens only in this home or office: a client elsewhere cannot open it.".into()
+                "It opens only on your local network, so a client elsewhere cannot open it.".into()
             }
             _ if !self.opened && self.caveat.is_some() => "Its address is public, but not secure.".into(),
-            _ if !self.opened && self.problem.is_none() => "It was not tried yet.".into(),
-            _ if !self.opened => "It could not be opened as your client will open it.".into(),
+            _ if !self.opened && self.problem.is_none() => "It has not been tested yet.".into(),
+            _ if !self.opened => "Safelight tested the link, and it did not open.".into(),
             (_, Some(LeftDoc::Done)) => "It opens anywhere, also while this computer is off.".into(),
             _ => "It opens anywhere, while this computer is on.".into(),
         }];
@@ -99,7 +99,7 @@ impl WayDoc {
                 public(&bytes(*bytes_total))
             )),
             Some(LeftDoc::Waiting { reason }) => {
-                Some(notice!("It is not left at the gateway yet: {}.", reason))
+                Some(notice!("It is not stored on the gateway yet: {}.", reason))
             }
             Some(LeftDoc::Done) | None => None,
         });
@@ -132,11 +132,11 @@ pub enum CannotLeave {
     NoGateway,
     #[error("the gateway does not answer")]
     Silent,
-    #[error("the gateway does not pass this computer's clients on")]
+    #[error("the gateway does not forward clients to this computer")]
     Refused,
     #[error("the gateway has no certificate that browsers trust")]
     Untrusted,
-    #[error("the gateway keeps no deliveries")]
+    #[error("the gateway does not store deliveries")]
     KeepsNone,
 }
 

@@ -17,8 +17,8 @@ pub const KEY: &str = "withdrawn";
 const MAX_MARKS: usize = 20_000;
 /// With less room on every drive, a page of the journal may not fit.
 const MIN_ROOM_BYTES: u64 = 1 << 20;
-pub(crate) const UNSENT: &str = "your other computers cannot hear what you have ended here, because no drive of this one can store that news. Plug in \
-                                 or add a drive with room here";
+pub(crate) const UNSENT: &str = "Your other computers do not know yet which links and sign-ins you ended. This \
+ computer needs a backup drive with free space to tell them, so plug one in or add one";
 
 /// Held from reading a document until it is written.
 static CHANGING: Mutex<()> = Mutex::new(());

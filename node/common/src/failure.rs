@@ -148,13 +148,13 @@ pub fn as_display_path<S: Serializer>(path: &Path, serializer: S) -> Result<S::O
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum NodeError {
     /// It is being stopped.
-    #[error("Safelight is stopping on this computer. What is stored stays stored")]
+    #[error("Safelight is stopping on this computer. Stored photos are not affected")]
     Stopping,
     /// The disk of the home is full, so nothing was done.
     #[error("the disk with Safelight's data folder is full, so nothing was changed")]
     HomeFull,
     /// The same, and it is done once there is room.
-    #[error("the disk with Safelight's data folder is full, so this happens only once there is room again")]
+    #[error("the disk with Safelight's data folder is full, so this will be done once there is space again")]
     WaitsForRoom,
     /// The database of the home.
     #[error("{reason}")]
@@ -175,7 +175,7 @@ pub enum NodeError {
         reason: String,
     },
     /// A bug of ours.
-    #[error("{what} broke off: {reason}")]
+    #[error("{what} was interrupted: {reason}")]
     BrokeOff {
         /// What was being done.
         what: String,
@@ -196,15 +196,15 @@ impl Explain for NodeError {
         Some(match self {
             Self::Stopping => notice!("start it again: {}", Step::Run),
             Self::HomeFull => {
-                notice!("free some room on that disk and try again; `{}` says how much", Step::Status)
+                notice!("free some space on that disk and try again. To see how much: {}", Step::Status)
             }
-            Self::WaitsForRoom => notice!("free some room on that disk; `{}` says how much", Step::Status),
+            Self::WaitsForRoom => notice!("free some space on that disk. To see how much: {}", Step::Status),
             Self::Database { .. } => "check the drive that Safelight's data folder is on".into(),
             // It says itself what to do.
             Self::Keys { .. } => return None,
             Self::System { .. } => "restart this computer if it happens again".into(),
             Self::BrokeOff { .. } => {
-                notice!("try again; if it happens again, please report it with the log of `{}`", Step::Run)
+                notice!("try again. If it happens again, please report it with the log of `{}`", Step::Run)
             }
         })
     }

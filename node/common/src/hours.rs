@@ -23,7 +23,7 @@ pub struct Hours(Vec<(u16, u16)>);
 
 /// A text that names no hours.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("'{0}' are no hours; write some such as 22:00-07:00, several with commas between them, or none")]
+#[error("'{0}' is not a range of hours. Write one such as 22:00-07:00, several separated by commas, or none")]
 pub struct NotHours(String);
 
 impl Hours {

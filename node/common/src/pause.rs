@@ -26,7 +26,7 @@ impl Pause {
         };
         let wrong = || {
             format!(
-                "'{text}' is no pause; write a time such as 1h or 1d, on to pause until you resume, or off"
+                "'{text}' is not a length of time. Write one such as 1h or 1d, on to pause until you resume, or off"
             )
         };
         until_ms.map(|until_ms| Self { until_ms }).ok_or_else(wrong)

@@ -41,7 +41,8 @@ pub enum VolumeArgError {
     NoPath,
     /// A part that is none of ours.
     #[error(
-        "'{0}' is not understood; write media=, capacity=, site= or drive= (a path with a comma cannot be used)"
+        "'{0}' is not a drive option. Write media=, capacity=, site= or drive=. A comma in a path must be \
+         written twice"
     )]
     UnknownPart(String),
     /// Something was said twice.
@@ -54,16 +55,16 @@ pub enum VolumeArgError {
     #[error(transparent)]
     Capacity(#[from] NotASize),
     /// No site.
-    #[error("'{0}' cannot be the name of a place: it has 1 to 64 bytes, and no control characters")]
+    #[error("'{0}' cannot be the name of a place. It must have 1 to 64 bytes and no control characters")]
     Site(String),
     /// No name of a drive.
-    #[error("'{0}' is no name for a drive: at most 64 bytes without control characters")]
+    #[error("'{0}' cannot be the name of a drive. It must have up to 64 bytes and no control characters")]
     Drive(String),
 }
 
 /// Error from [`parse_size`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("'{0}' is no size; write a number with KB, MB, GB, TB or KiB, MiB, GiB, TiB, such as 4TB or 1.5TB")]
+#[error("'{0}' is not a valid size. Write a number with KB, MB, GB, TB or KiB, MiB, GiB, TiB, such as 4TB or 1.5TB")]
 pub struct NotASize(pub String);
 
 impl FromStr for VolumeArg {
@@ -136,7 +137,7 @@ pub fn parse_size(text: &str) -> Result<u64, NotASize> {
 /// Parses room for photos. A small number without a unit is refused, since nobody means bytes by it.
 pub fn parse_capacity(text: &str) -> Result<u64, String> {
     match text.trim().parse::<f64>() {
-        Ok(number @ 0.1..100_000.0) => Err(format!("{number} needs a unit; write {number}GB or {number}TB")),
+        Ok(number @ 0.1..100_000.0) => Err(format!("{number} needs a unit. Write {number}GB or {number}TB")),
         _ => parse_size(text).map_err(|error| error.to_string()),
     }
 }

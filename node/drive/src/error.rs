@@ -56,7 +56,7 @@ pub enum DriveError {
         got: Hash,
     },
     /// A peer's stream does not verify: the peer is broken or lying. What came before the bad group is kept.
-    #[error("what came for piece {hash} is damaged: {why}")]
+    #[error("the data received for piece {hash} is damaged: {why}")]
     BadStream {
         /// The shard.
         hash: Hash,
@@ -64,7 +64,7 @@ pub enum DriveError {
         why: String,
     },
     /// A transfer broke off; it goes on with what is missing.
-    #[error("the transfer of piece {hash} broke off: {why}")]
+    #[error("the transfer of piece {hash} was interrupted: {why}")]
     Cut {
         /// The shard.
         hash: Hash,
@@ -96,7 +96,7 @@ pub enum Unavailable {
     #[error("{0} is not a directory")]
     NotADirectory(PathBuf),
     /// An empty directory where a volume was: most likely a drive that is not mounted.
-    #[error("{0} has no photos of Safelight in it; is its drive mounted?")]
+    #[error("{0} contains no Safelight backup. Check that its drive is mounted")]
     NotMounted(PathBuf),
     /// The volume's own drive is here without it.
     #[error("the drive is there, but Safelight's folder on it was erased or moved")]
@@ -105,7 +105,7 @@ pub enum Unavailable {
     #[error("the drive that is now at {0} does not have this backup")]
     Displaced(PathBuf),
     /// Somebody else has removed or truncated shard files. Opening it again tells which.
-    #[error("pieces on {0} are missing or damaged; what is left is being counted")]
+    #[error("some pieces on {0} are missing or damaged, and Safelight is checking the rest")]
     LostFiles(PathBuf),
     /// The file system cannot be written.
     #[error("{0} is read-only")]
@@ -164,7 +164,7 @@ pub enum Unavailable {
         original: String,
     },
     /// It may be such a duplicate.
-    #[error("{0} waits to hear whether another computer has this drive in use")]
+    #[error("Safelight is checking whether another computer uses the drive at {0}")]
     Unheard(PathBuf),
     /// The user ejected the drive.
     #[error("it was ejected and can be unplugged")]

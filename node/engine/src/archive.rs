@@ -66,7 +66,7 @@ pub(crate) async fn write_roll(engine: &Engine, tended: &Tended, roll: RollId) -
     let catalog =
         engine.core.ask(move |node| node.manifest().body(&roll).map(|roll| roll.catalog_hash)).await?;
     let catalog =
-        catalog.ok_or_else(|| BucketError::interrupted("the record of its roll has not come yet"))?;
+        catalog.ok_or_else(|| BucketError::interrupted("the library's record of it has not arrived yet"))?;
     write_records(engine, tended).await?;
     let begun = Instant::now();
     while !tended.bucket.write_catalog(&engine.catalogs, catalog).await? && begun.elapsed() < CATALOG_PATIENCE
@@ -100,7 +100,7 @@ pub async fn rehearse_recovery(engine: &Engine, tended: &Tended, reporter: &Repo
         Ok(_) | Err(BucketError::NoLibrary) => {
             tended.bucket.distrust_records();
             Err(BucketError::interrupted(
-                "some of its records are missing or damaged. They are written again",
+                "some of its records are missing or damaged, and are being written again",
             ))
         }
         Err(error) => Err(error),

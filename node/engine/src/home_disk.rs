@@ -145,8 +145,8 @@ pub fn warning(home: &HomeDoc) -> Option<Notice> {
         HomeState::Ok => None,
         HomeState::Low => Some(notice!(
             "home-low",
-            "The disk with Safelight's data folder ({}) is nearly full: {} of {} are free. Free \
-             {} there, or no more photos can be taken in on this computer",
+            "The disk with Safelight's data folder ({}) is nearly full. {} of {} are free. Free {} there, or \
+             this computer will stop importing photos",
             public(&path),
             public(&free),
             public(&total),
@@ -154,8 +154,9 @@ pub fn warning(home: &HomeDoc) -> Option<Notice> {
         )),
         HomeState::Full => Some(notice!(
             "home-full",
-            "THE DISK WITH SAFELIGHT'S DATA FOLDER IS FULL ({}): {} of {} are free. Free {} \
-             there. Until then this computer takes nothing in. What is stored stays stored, and `{}` works",
+            "The disk with Safelight's data folder is full ({}). {} of {} are free. Free {} there. Until then, \
+             this computer cannot import photos. Stored photos are not affected, and you can still restore \
+             them: {}",
             public(&path),
             public(&free),
             public(&total),
@@ -164,9 +165,9 @@ pub fn warning(home: &HomeDoc) -> Option<Notice> {
         )),
         HomeState::HeldUp => Some(notice!(
             "home-full",
-            "THE DISK WITH SAFELIGHT'S DATA FOLDER IS FULL ({}): {} of {} are free. Free {} \
-             there. Until then this computer changes nothing and calls no shoot safe: keep your cards. What is \
-             stored stays stored, and `{}` works",
+            "The disk with Safelight's data folder is full ({}). {} of {} are free. Free {} there. Until then, \
+             this computer cannot back up or confirm that a shoot is safe, so keep your cards. Stored photos \
+             are not affected, and you can still restore them: {}",
             public(&path),
             public(&free),
             public(&total),
@@ -181,7 +182,8 @@ pub fn warning(home: &HomeDoc) -> Option<Notice> {
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum HomeDiskError {
     #[error(
-        "the disk with Safelight's data folder ({path}) is full: {free} of {total} are free. No photos were taken in; keep the card. What is stored stays stored"
+        "the disk with Safelight's data folder ({path}) is full: {free} of {total} are free. No photos were \
+         imported, so keep the card. Stored photos are not affected"
     )]
     HomeFull { path: String, free: String, total: String, needed: String },
 }
@@ -190,7 +192,7 @@ impl Explain for HomeDiskError {
     fn next(&self) -> Option<Notice> {
         let Self::HomeFull { needed, .. } = self;
         let advice =
-            format!("free {needed} on that disk and try again, or take the card in on another computer");
+            format!("free {needed} on that disk and try again, or import the card on another computer");
         Some(advice.into())
     }
 }

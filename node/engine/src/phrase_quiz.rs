@@ -145,9 +145,10 @@ impl PhraseDoc {
         self.due.then(|| {
             notice!(
                 "phrase-due",
-                "Do you still have the sheet with your 24 words? After a fire only they bring your photos \
-                 back. Take it and {} {}. Keep it in another building than the studio. If it is gone, the \
-                 page on keys and trust says how to get new words while this studio still runs",
+                "Do you still have the sheet with your 24 words? After a fire, you cannot recover your photos \
+                 without it. Take the sheet and {} {}. Keep it in a different building from your studio. If it \
+                 is lost, the manual's page on keys and trust explains how to get new words while this computer \
+                 still works",
                 terminal("type:", "choose"),
                 Step::CheckPhrase
             )

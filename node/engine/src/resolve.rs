@@ -88,15 +88,15 @@ pub fn unknown_place(place: &str, places: &BTreeSet<Site>) -> NameError {
 pub enum NameError {
     #[error("there is no shoot '{shoot}'")]
     NoShoot { shoot: String },
-    #[error("there is no shoot '{shoot}'. Do you mean '{}'?", .candidates.join("' or '"))]
+    #[error("there is no shoot '{shoot}'. Did you mean '{}'?", .candidates.join("' or '"))]
     WhichShoot { shoot: String, candidates: Vec<String> },
-    #[error("'{shoot}' fits several shoots; give more digits of the id")]
+    #[error("'{shoot}' matches several shoots. Give more digits of the id")]
     SeveralShoots { shoot: String },
     #[error("there is no computer '{node}'")]
     NoNode { node: String },
-    #[error("'{node}' fits several computers; give more digits of the id")]
+    #[error("'{node}' matches several computers. Give more digits of the id")]
     SeveralNodes { node: String },
-    #[error("there is no computer '{node}'; that is the name of a place")]
+    #[error("'{node}' is the name of a place, not of a computer")]
     PlaceNotNode { node: String, option: String },
     #[error("there is no place '{place}'; your places are: {places}")]
     NoPlace { place: String, places: String },
@@ -104,11 +104,11 @@ pub enum NameError {
     NotAPlace { place: String },
     #[error("there is no drive '{drive}' on this computer, and none with that id")]
     NoDrive { drive: String },
-    #[error("'{drive}' fits several drives; give more digits of the id")]
+    #[error("'{drive}' matches several drives. Give more digits of the id")]
     SeveralDrives { drive: String },
     #[error("there is no computer and no drive '{name}'")]
     NoNodeOrDrive { name: String },
-    #[error("'{name}' fits several computers or drives; give more digits of the id")]
+    #[error("'{name}' matches several computers or drives. Give more digits of the id")]
     SeveralNodesOrDrives { name: String },
 }
 
@@ -120,7 +120,7 @@ impl Explain for NameError {
             }
             Self::NoNode { .. } | Self::NoPlace { .. } | Self::SeveralNodes { .. } => Step::Nodes.into(),
             Self::PlaceNotNode { option, .. } => notice!(
-                "`{}` lists what stands there{}",
+                "`{}` lists the computers there{}",
                 Step::Nodes,
                 terminal(&format!("; `lost` and `plan lose` also take {option}"), "")
             ),

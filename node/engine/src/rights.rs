@@ -31,11 +31,11 @@ pub async fn members_only(engine: &Arc<Engine>) -> Result<(), Failure> {
 pub enum RightsError {
     #[error("a vault may not {what}")]
     StudioOnly { what: String },
-    #[error("this computer was removed from the library, and nothing that it says counts any more")]
+    #[error("this computer was removed from the library, so it cannot change anything")]
     Removed,
-    #[error("this computer does not belong to the library any more: the one that had let it in was removed")]
+    #[error("this computer no longer belongs to the library, because the computer that invited it was removed")]
     Stranger,
-    #[error("this computer is a vault: it keeps photos that it cannot see")]
+    #[error("this computer is a vault, so it stores encrypted photos but cannot see them")]
     VaultCannotRead,
 }
 
@@ -44,9 +44,9 @@ impl Explain for RightsError {
         Some(match self {
             Self::StudioOnly { .. } => "do it on a studio".into(),
             Self::Removed | Self::Stranger => {
-                notice!("to belong again, set it up anew with a new invite; `{}` says more", Step::Status)
+                notice!("to join again, set it up with a new invite. For details: {}", Step::Status)
             }
-            Self::VaultCannotRead => notice!("do it on a studio; `{}` lists them", Step::Nodes),
+            Self::VaultCannotRead => notice!("do it on a studio. To list them: {}", Step::Nodes),
         })
     }
 }

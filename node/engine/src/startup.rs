@@ -150,7 +150,7 @@ impl Running {
         let _ = housekeeping::publish_node_record(&engine).await;
         drives::start(&engine, volumes).await;
         let mut tasks = Tasks::new(engine.workers.clone());
-        let network = Job { name: "network", activity: "talking to other computers" };
+        let network = Job { name: "network", activity: "connecting to other computers" };
         tasks.spawn(network, listen_to(Arc::clone(&engine), tokens, events));
         tasks.start(housekeeping::Ticker(Arc::clone(&engine)));
         tasks.start(home::HomeCheck::new(&engine));
@@ -168,7 +168,7 @@ impl Running {
         tokio::select! {
             Some(reason) = told(&mut self.gives_way) => End::GivesWay(reason),
             () = self.engine.net.ended() => End::Failed("its network stopped working".into()),
-            reason = told(&mut self.ended) => End::Failed(reason.unwrap_or_else(|| "the node's core ended".into())),
+            reason = told(&mut self.ended) => End::Failed(reason.unwrap_or_else(|| "Safelight stopped unexpectedly".into())),
         }
     }
 
@@ -287,7 +287,7 @@ fn run_core(
     let driver = Driver::new(loaded.node, loaded.first, loaded.store, hands, inbox)?;
     std::thread::Builder::new().name("core".into()).spawn(move || {
         let reason = match driver.run() {
-            Ok(()) => "the node is stopping".to_owned(),
+            Ok(()) => "Safelight is stopping".to_owned(),
             Err(error) => error.to_string(),
         };
         tell.send_replace(Some(reason));

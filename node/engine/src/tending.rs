@@ -92,7 +92,7 @@ impl Tending {
         let mut loaded = Loaded::load(&home).await.map_err(|error| match error {
             // The advice for a computer's own database would be wrong here.
             StartError::Store(StoreError::Corrupt(_)) => {
-                Failure::new("the database that it keeps for the bucket is damaged")
+                Failure::new("its database for the bucket is damaged")
             }
             error => BucketError::interrupted(error).into(),
         })?;

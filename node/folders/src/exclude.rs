@@ -7,7 +7,7 @@ use safelight_core::files::clutter::{BINS, NAMES, UNFINISHED, bin, is_system_fol
 
 use crate::tree::{has_ending, last_name, locked_by_capture_one, package};
 
-pub const SYSTEM: &str = "kept by the system for itself";
+pub const SYSTEM: &str = "used by the operating system";
 pub const HIDDEN: &str = "hidden";
 pub const BY_THE_OWNER: &str = "by your patterns";
 
@@ -71,7 +71,7 @@ pub fn fixed_list() -> Vec<String> {
     );
     vec![
         format!("Editors' caches: {}", CACHES.map(|(ending, _)| format!("*{ending}")).join(", ")),
-        format!("Bins and litter of systems: {}", Vec::from_iter(systems).join(", ")),
+        format!("System trash and temporary files: {}", Vec::from_iter(systems).join(", ")),
         format!("Unfinished files: {}", UNFINISHED.map(|ending| format!("*{ending}")).join(", ")),
         "Hidden files and folders, such as .Trashes".into(),
     ]

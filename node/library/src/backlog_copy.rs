@@ -26,8 +26,9 @@ const LONG_INGEST: Duration = Duration::from_secs(60);
 
 /// The path and inlet name of the row that counts the rest.
 const FURTHER_FILES: &str = "Further files";
-const WERE_NOT_BACKED_UP: &str = "they were not backed up before Safelight's data folder was restored from a backup, and their \
-    names are unknown. Take in your last cards and folders again, then leave them out to end this warning";
+const WERE_NOT_BACKED_UP: &str = "they were not backed up before Safelight's data folder was restored from a \
+ backup, and their names are unknown. Import your latest cards and folders again, then exclude this entry to \
+ end the warning";
 const WAS_WAITING: &str = "it was received, but had not been stored when Safelight's data folder was restored from a backup. \
     Send it again";
 

@@ -52,7 +52,7 @@ pub async fn wait_for_catalogs(
             Ok(catalogs) => return Ok(catalogs),
             // The list may still be on its way from the node that took the files in.
             Err(_) if tokio::time::Instant::now() < deadline && !reporter.is_cancelled() => {
-                reporter.notice("waiting for a list of files that is still on its way here");
+                reporter.notice("waiting for a list of files from your other computers");
                 tokio::time::sleep(CATALOG_PAUSE).await;
             }
             Err(error) => return Err(Failure::caused(error, |reason| ListsError::Incomplete { reason })),
@@ -114,6 +114,6 @@ pub enum ListsError {
 impl Explain for ListsError {
     fn next(&self) -> Option<Notice> {
         let Self::Incomplete { .. } = self;
-        Some(notice!("`{}` says who does not answer; `restore` works without the list", Step::Status))
+        Some(notice!("`{}` shows which computers are offline. A restore works without the list", Step::Status))
     }
 }

@@ -40,7 +40,7 @@ impl Indexer {
 }
 
 impl Worker for Indexer {
-    const JOB: Job = Job { name: "index", activity: "noting which photos the library has" };
+    const JOB: Job = Job { name: "index", activity: "indexing the photos in the library" };
 
     fn signals(&self) -> Vec<&Signal> {
         vec![self.engine.core.changed()]

@@ -18,9 +18,9 @@ const LOCK_BYTES: Range<u64> = 1 << 30..(1 << 30) + 512;
 
 #[derive(Debug, thiserror::Error)]
 pub enum SnapshotError {
-    #[error("its program wrote to this catalog while it was read")]
+    #[error("the catalog changed while Safelight was reading it")]
     Changed,
-    #[error("this catalog is half written or damaged ({0}). Close its program, or let that repair it")]
+    #[error("this catalog is half written or damaged ({0}). Close its program, or let the program repair it")]
     Unsound(String),
     #[error(
         "this catalog cannot be read while it is open, so close Lightroom. If that is not running, delete the .lock file beside the catalog"

@@ -62,10 +62,10 @@ pub enum Skip {
     #[error("not a regular file")]
     Special,
     /// Safelight's own shards.
-    #[error("it is a drive of Safelight, and no card")]
+    #[error("it is a Safelight backup drive, not a card")]
     Volume,
     /// Database, keys and lists of a Safelight node. Other files in the same folder are not left out.
-    #[error("Safelight's own data, which are no photos")]
+    #[error("Safelight's own data, not photos")]
     Home,
     /// What systems put on every card, by its name, with the number of its files.
     #[error("{0} belongs to the system")]
@@ -76,7 +76,7 @@ impl Skip {
     /// The rule, as a tally prints it.
     pub fn rule(self) -> &'static str {
         match self {
-            Self::Link | Self::Special => "of a kind that holds no data, such as a pipe",
+            Self::Link | Self::Special => "that hold no data, such as pipes",
             Self::Volume | Self::Home => "with Safelight's own data",
             Self::Litter(..) => SYSTEM,
         }
@@ -211,7 +211,7 @@ fn failed(error: &walkdir::Error, root: &Path) -> Kind {
         return Kind::Skipped(Skip::Litter(name, 0));
     }
     match error.path().is_some_and(Path::is_dir) {
-        true => Kind::Failed(notice!("this whole folder cannot be read. {}", why(error))),
+        true => Kind::Failed(notice!("this folder cannot be read. {}", why(error))),
         false => Kind::Failed(why(error)),
     }
 }

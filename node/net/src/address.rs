@@ -182,7 +182,7 @@ impl FromStr for Endpoint {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let wrong =
-            || format!("'{text}' is no address; write HOST or HOST:PORT, such as studio.example.org:3210");
+            || format!("'{text}' is not a valid address. Write HOST or HOST:PORT, such as studio.example.org:3210");
         let (host, port) = match text.rsplit_once(':') {
             // An IPv6 address without brackets has no port behind it.
             Some((host, port)) if host.ends_with(']') || !host.contains(':') => {

@@ -17,7 +17,7 @@ type Waiter = oneshot::Sender<Result<NodeId, DialError>>;
 
 /// Time between two looks whether a relay is connected.
 const RELAY_GLANCE: Duration = Duration::from_millis(50);
-const NO_RELAY: &str = "the computer that would pass the connection on cannot be reached";
+const NO_RELAY: &str = "the computer that would relay the connection cannot be reached";
 
 /// The nodes being dialled, and those that are to be dialled whenever they are away.
 #[derive(Default)]

@@ -58,7 +58,7 @@ impl<O: Send + 'static> Transport for Lookup<O> {
                     Err(error) => failure = Some(error),
                 }
             }
-            Err(failure.unwrap_or_else(|| io::Error::other("the name has no address that fits")))
+            Err(failure.unwrap_or_else(|| io::Error::other("the name has no usable address")))
         }
         .boxed())
     }

@@ -146,7 +146,7 @@ impl<C> WatchedStream<C> {
         }
         while self.look.as_mut().poll(cx).is_ready() {
             if self.watch.is_dead(self.heard) {
-                let why = "nothing is heard from the other side any more";
+                let why = "the other computer has stopped responding";
                 return Poll::Ready(Err(io::Error::new(io::ErrorKind::TimedOut, why)));
             }
             self.look.as_mut().reset(Instant::now() + self.watch.glance());

@@ -39,7 +39,7 @@ pub struct Check {
 type Try = fn(&Path) -> io::Result<Outcome>;
 
 const OF_DRIVES: [(&str, &str, Try); 9] = [
-    ("drive", "the drive is told from others", is_known),
+    ("drive", "the drive can be distinguished from others", is_known),
     ("mount", "the drive is recognised when it is plugged in again", is_recognised),
     ("flush", "files and their names are flushed to the drive", flushes),
     ("read-back", "what was written reads back from the drive", reads_back),
@@ -75,14 +75,14 @@ pub fn of_computer() -> Vec<Check> {
     thread::sleep(Duration::from_millis(100));
     let clock = require(host::uptime_ms() >= begun_ms + 50, "it stands still").map(|()| Outcome::Holds);
     let mut checks = vec![
-        Check::new("computer", "this computer is told from others", Ok(known)),
+        Check::new("computer", "this computer can be distinguished from others", Ok(known)),
         Check::new("clock", "its clock runs", clock),
     ];
     // A keyring would keep an entry of each try.
     if keyring::IS_USUAL {
         let sealed =
             keyring::seal(b"a key").and_then(|file| require(!file.ends_with(b"a key"), "they stay readable"));
-        checks.push(Check::new("keys", "keys are sealed for this user", sealed.map(|()| Outcome::Holds)));
+        checks.push(Check::new("keys", "keys are encrypted for this user", sealed.map(|()| Outcome::Holds)));
     }
     checks
 }
@@ -118,12 +118,12 @@ fn is_known(folder: &Path) -> io::Result<Outcome> {
     let is_one = device.shares_a_drive(&above) && device.identity(None) == above.identity(None);
     require(is_one, "two folders on it look like two drives")?;
     let space = Space::of(folder)?;
-    require(space.total == 0 || space.free <= space.total, "it tells more free room than it has")?;
+    require(space.total == 0 || space.free <= space.total, "it reports more free space than it has")?;
     Ok(match device.volatile {
-        true => Outcome::Limited("it is memory, so nothing on it outlives a restart"),
+        true => Outcome::Limited("it is a memory disk, so its contents are lost at a restart"),
         false => holds_or(
             device.is_known(),
-            "it counts as one with drives that it may be the same as, unless you name it with drive=",
+            "Safelight cannot distinguish it from your other drives unless you name it with drive=",
         ),
     })
 }
@@ -146,11 +146,11 @@ fn flushes(folder: &Path) -> io::Result<Outcome> {
     durable::sync_file(&path)?;
     durable::sync_many(folder, [path.clone(), folder.join("gone")])?;
     require(fs::read(&path)? == b"new", "a replaced file has its old content")?;
-    require(durable::sync_dir(&folder.join("gone")).is_err(), "a missing folder is flushed, too")?;
+    require(durable::sync_dir(&folder.join("gone")).is_err(), "a missing folder is flushed too")?;
     let is_full = durable::sync_and_tell(&file::open_private(&path)?)?;
     Ok(holds_or(
         is_full,
-        "the drive cannot be told to empty its own cache, so a power cut may take its latest pieces",
+        "the drive's write cache cannot be flushed, so a power cut may lose the latest backup data",
     ))
 }
 
@@ -162,10 +162,10 @@ fn reads_back(folder: &Path) -> io::Result<Outcome> {
     let (file, mut read, end) = (File::open(&path)?, Vec::new(), bytes.len() as u64);
     direct::read_through(&file, |piece| read.extend_from_slice(piece))?;
     let is_tail_right = direct::Reader::new(&file, end).read(end - 5..end, end)? == &bytes[bytes.len() - 5..];
-    require(read == bytes && is_tail_right, "other bytes came back")?;
+    require(read == bytes && is_tail_right, "the data read back differently")?;
     Ok(holds_or(
         direct::read_start(&path)?,
-        "it can only be read through this computer's memory, so damage shows later",
+        "reads from it are cached in memory, so damage is noticed later",
     ))
 }
 
@@ -210,7 +210,7 @@ fn locks(folder: &Path) -> io::Result<Outcome> {
     require(is_kept_out && file::is_locked(&second)?, "both got it")?;
     second.read_exact_at(&mut [0], 0)?;
     drop(first);
-    require(soon(|| Ok(file::try_lock(&second).is_ok()))?, "it outlasts its holder").map(|()| Outcome::Holds)
+    require(soon(|| Ok(file::try_lock(&second).is_ok()))?, "a lock stays after its program has ended").map(|()| Outcome::Holds)
 }
 
 fn sees_edits(folder: &Path) -> io::Result<Outcome> {
@@ -237,7 +237,7 @@ fn tells_changes(folder: &Path) -> io::Result<Outcome> {
     })?;
     Ok(holds_or(
         is_told,
-        "changes in a working or watched folder here are found by looking, some minutes later",
+        "changes in a working or watched folder here are found by scanning, a few minutes later",
     ))
 }
 

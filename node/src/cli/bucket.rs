@@ -96,7 +96,7 @@ fn lock_seconds(text: &str) -> Result<u64, String> {
     match text {
         "on" => Ok(LOCK_DAYS * 86_400),
         "off" => Ok(0),
-        _ if text.ends_with('m') => Err("m is minutes; write days, such as 90d".into()),
+        _ if text.ends_with('m') => Err("m means minutes. Write days, such as 90d".into()),
         _ => parse_span(text).map(|span| span.as_secs()),
     }
 }
@@ -133,7 +133,7 @@ impl AccessArgs {
         let address = address.parse()?;
         let source = nth(&self.keys_file, number).or_else(|| global.asks().then(|| "-".into()));
         let source = source.ok_or_else(|| {
-            Failure::usage("this needs the bucket's keys").next("name a file with --keys-file")
+            Failure::usage("this needs the bucket's keys").next("choose a file with --keys-file")
         })?;
         let certificate = nth(&self.certificate, number)
             .map(|file| secret::text(&file, "the certificate", |_| {}))
@@ -202,14 +202,14 @@ fn in_full(bucket: &BucketDoc) -> String {
     let mut lines = vec![
         bucket.address.clone(),
         bucket.about_alone().to_owned()
-            + &offer(!bucket.whole && !bucket.enough_alone, "To make sure that it will", "--whole"),
+            + &offer(!bucket.whole && !bucket.enough_alone, "To make sure that it can", "--whole"),
         bucket.about_lock() + &offer(bucket.lock_seconds == 0, "To lock it", "--lock"),
     ];
     lines.extend(bucket.figures().map(|(label, figure)| format!("{label:22} {figure}")));
     lines.extend(bucket.trouble().map(String::from));
     let lines: String = lines.iter().map(|line| format!("  {}\n", plain(line))).collect();
     format!(
-        "{} at {}, looked after by {}\n{lines}",
+        "{} at {}, managed by {}\n{lines}",
         plain(&bucket.name),
         plain(&bucket.site),
         plain(&bucket.tender)
@@ -222,9 +222,9 @@ fn checked(document: &BucketCheckDoc) -> String {
     let found = match document.bad {
         0 if !failures.is_empty() => String::new(),
         0 if document.bytes == 0 => {
-            "Every piece is listed. No budget for a sample is left this month.\n".into()
+            "Every piece is listed. This month's download budget for samples is used up.\n".into()
         }
-        0 => format!("Every piece is listed, and a sample of {} is right.\n", bytes(document.bytes)),
+        0 => format!("Every piece is listed, and a sample of {} is intact.\n", bytes(document.bytes)),
         bad => format!(
             "DAMAGED or missing: {}. Repairs have begun; `safelight status` says how safe your photos are.\n",
             counted(bad, "piece", "pieces")

@@ -63,7 +63,7 @@ impl Client {
                 _ if Instant::now() >= deadline => {
                     let message =
                         format!("Safelight on {} is still starting, or does not answer", dir.display());
-                    return Err(Failure::new(message).next("wait a little, or look at what `run` prints"));
+                    return Err(Failure::new(message).next("wait a moment, or check the output of `run`"));
                 }
                 _ => thread::sleep(START_PAUSE),
             }
@@ -82,7 +82,7 @@ impl Client {
             text.clear();
             let read = lines.by_ref().take(MAX_LINE).read_line(&mut text);
             match read {
-                Ok(0) => return Err(self.silent("the answer broke off")),
+                Ok(0) => return Err(self.silent("the reply was interrupted")),
                 Ok(_) if text.trim().is_empty() => continue,
                 Ok(_) => {}
                 Err(error) => return Err(self.silent(&error.to_string())),
@@ -90,7 +90,7 @@ impl Client {
             let line = match Line::decode(&text) {
                 Ok(line) => line,
                 // The last line of a node that was killed while it wrote.
-                Err(_) if !text.ends_with('\n') => return Err(self.silent("the answer broke off")),
+                Err(_) if !text.ends_with('\n') => return Err(self.silent("the reply was interrupted")),
                 Err(error) => {
                     return Err(not_understood(&error));
                 }
@@ -103,7 +103,7 @@ impl Client {
                     if is_rejected && matches!(error.code.as_str(), "" | "not-a-command") =>
                 {
                     let older =
-                        "the Safelight that runs here is older than this command; nothing was changed";
+                        "the running Safelight is older than this command; nothing was changed";
                     return Err(Failure::usage(older).next("restart it with this version"));
                 }
                 Line::Error { error, exit } => {
@@ -126,7 +126,7 @@ impl Client {
 
     fn silent(&self, why: &str) -> Failure {
         tracing::debug!(why, "the node stopped answering");
-        Failure::new("Safelight stopped answering on this computer. What is stored stays stored")
+        Failure::new("Safelight stopped answering on this computer. Stored photos are not affected")
             .next(start_it(self.home.dir()))
     }
 }
@@ -144,7 +144,7 @@ fn is_up(http: &blocking::Client, api: &ApiFile) -> bool {
 }
 
 fn not_running(dir: &Path) -> Failure {
-    let message = format!("Safelight is not running on {}. Your photos are where they were", dir.display());
+    let message = format!("Safelight is not running on {}. Your photos are not affected", dir.display());
     Failure::new(message).next(start_it(dir))
 }
 

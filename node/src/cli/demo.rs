@@ -35,8 +35,9 @@ pub(super) fn page(document: &DemoDoc) -> String {
     let photos = format!("{} ({})", counted(document.files, "file", "files"), bytes(document.bytes));
     text.push_str(&match document.passed {
         true => format!(
-            "\nA shoot of {photos} was taken in at the studio. Then the studio was destroyed with all its drives.\n\
-             The recovery phrase and one computer's address were the way in; the pieces came from both surviving places.\n\
+            "\n\
+             A shoot of {photos} was imported at the studio. Then the studio was destroyed with all its drives.\n\
+             The recovery needed only the 24 words and one computer's address, and used both surviving places.\n\
              Every file came back, identical to the last byte.\n\
              It took {seconds:.0} s"
         ),

@@ -41,7 +41,7 @@ pub(super) fn page(document: &DoctorDoc) -> String {
             text.push_str(&format!("  Next: {}\n", plain(next)));
         }
     }
-    text.push_str("\nThis computer is found at\n");
+    text.push_str("\nThis computer's addresses\n");
     for own in &document.addresses {
         let reached = match own.reached {
             Reached::Yes => "others get through",

@@ -52,13 +52,13 @@ pub(super) fn page(DrillDoc { result: document, verdict }: &DrillDoc) -> String 
         let sources: Vec<String> = document.sources.iter().map(|source| plain(&source.site)).collect();
         let from = if sources.is_empty() { String::new() } else { format!(", from {}", listed(&sources)) };
         return format!(
-            "Without {without}: {tested} came back, every byte right ({}){from}.\nsafelight status --details remembers it.\n",
+            "Without {without}: {tested} came back intact ({}){from}.\nsafelight status --details shows this result.\n",
             bytes(document.bytes)
         );
     }
     let tested = counted(document.files_tested, "file", "files");
     let mut text = format!(
-        "Without {without}: the drill FAILED. {} of the {tested} tested came back right ({}).\n",
+        "Without {without}: the restore test FAILED. {} of the {tested} tested came back intact ({}).\n",
         number(document.files_passed),
         bytes(document.bytes)
     );
@@ -68,7 +68,8 @@ pub(super) fn page(DrillDoc { result: document, verdict }: &DrillDoc) -> String 
     text.push_str(match *verdict {
         // The verdict goes by records, and the drill has just tried them.
         Verdict::Safe { .. } => {
-            "Keep your originals until a drill passes.\nNext: turn on or plug in what is away, then safelight verify, then this drill again\n"
+            "Keep your originals until a test passes.\nNext: turn on offline computers and plug in all drives, \
+             run safelight verify, then test again\n"
         }
         verdict => safety(verdict),
     });
@@ -138,7 +139,7 @@ pub(super) fn drills(document: &StatusDoc) -> String {
     }
     for site in sites {
         let command = format!("safelight drill {}", option("--without", site));
-        text.push_str(&format!("  without {}: not rehearsed yet: {command}\n", plain(site)));
+        text.push_str(&format!("  without {}: not tested yet: {command}\n", plain(site)));
     }
     text
 }
@@ -150,10 +151,10 @@ fn certificate(drill: &CertificateDoc) -> String {
         let again = format!("safelight drill {}", option("--without", &drill.without));
         let wrong = counted(drill.failed, "file or piece was", "files or pieces were");
         return format!(
-            "without {without}, {age}: {wrong} not right ({tested} tested). To see which: {again}"
+            "without {without}, {age}: {wrong} damaged or missing ({tested} tested). To see which: {again}"
         );
     }
-    let since = if drill.outdated { "; photos came since" } else { "" };
+    let since = if drill.outdated { "; photos were added since" } else { "" };
     format!("without {without}: all came back {age} ({tested} tested{since})")
 }
 

@@ -38,7 +38,7 @@ pub fn eject(EjectArgs { mut cards }: EjectArgs) -> Result<Shown, Failure> {
 
 pub fn report(card: &Ejected) -> String {
     match &card.problem {
-        None => format!("You can pull out {}.\n", plain(&card.path)),
+        None => format!("You can remove {} now.\n", plain(&card.path)),
         Some(why) => format!("{} was NOT ejected: {}\n", plain(&card.path), plain(why)),
     }
 }

@@ -71,7 +71,7 @@ pub(super) fn page(document: &FilesDoc) -> String {
     // Who took them in is told of each file only where several did.
     let (head, by) = match (takers.len(), takers.first()) {
         (2.., _) => ("taken in by", String::new()),
-        (_, Some(taker)) => ("", format!(", taken in by {}", plain(taker))),
+        (_, Some(taker)) => ("", format!(", imported by {}", plain(taker))),
         (_, None) => ("", String::new()),
     };
     let row = |file: &FileDoc| {

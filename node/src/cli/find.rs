@@ -95,13 +95,13 @@ fn page(found: &FindDoc) -> String {
         0 => "Nothing found".to_owned(),
         total => table(&head, &rows) + &counted(total, "file", "files"),
     };
-    text += if found.total > rows.len() as u64 { "; --limit lists more of them.\n" } else { ".\n" };
+    text += if found.total > rows.len() as u64 { "; --limit shows more.\n" } else { ".\n" };
     if found.files.iter().any(|file| file.guessed) {
-        text += "? The file tells no date; this is when it was last changed.\n";
+        text += "? The file has no capture date, so this is when it was last changed.\n";
     }
     if !found.not_searched.is_empty() {
         let shoots = plain(&found.not_searched.join(", "));
-        text += &format!("NOT searched, as their lists of files have not come yet: {shoots}\n");
+        text += &format!("NOT searched, because their lists of files have not arrived yet: {shoots}\n");
     }
     text
 }

@@ -55,7 +55,7 @@ pub fn guests(args: GuestsArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     });
     global.ask(Guests { change }, |all: &GuestsDoc| match all.guests.is_empty() {
         true => {
-            "This computer has no guests. To give somebody room, take their invite: safelight join\n".into()
+            "This computer has no guests. To keep a backup for somebody, use their invite: safelight join\n".into()
         }
         false => all.guests.iter().map(lines).collect(),
     })

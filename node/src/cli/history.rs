@@ -46,7 +46,7 @@ pub fn history(
 
 fn folders(document: &HistoriesDoc) -> String {
     if document.folders.is_empty() {
-        return "No folder has a history yet. The working folder, watched folders and imported archives get one by themselves.\n".into();
+        return "No folder has a history yet. Safelight keeps one for the working folder, watched folders and imported archives.\n".into();
     }
     let row = |one: &HistoryDoc| {
         let last = one.moments.first().map(|moment| moment.time.local()).unwrap_or_default();
@@ -55,12 +55,12 @@ fn folders(document: &HistoriesDoc) -> String {
     table(
         &[("computer", Left), ("kind", Left), ("since", Left), ("last change", Left), ("folder", Left)],
         document.folders.iter().map(row),
-    ) + "Its moments: safelight history FOLDER\nTo bring one back: safelight restore --folder FOLDER --as-of TIME --to DIR\n"
+    ) + "To list its snapshots: safelight history FOLDER\nTo restore one: safelight restore --folder FOLDER --as-of TIME --to DIR\n"
 }
 
 fn moments(document: &HistoriesDoc) -> String {
     let row = |moment: &MomentDoc| {
-        let pin = if moment.pinned { "the last good moment before an alarm" } else { "" };
+        let pin = if moment.pinned { "the last good snapshot before an alarm" } else { "" };
         vec![moment.time.local(), number(moment.changes), pin.into()]
     };
     let one = |history: &HistoryDoc| {
@@ -74,7 +74,7 @@ fn moments(document: &HistoriesDoc) -> String {
         )
     };
     document.folders.iter().map(one).collect::<String>()
-        + "What lay there: safelight files --folder FOLDER --as-of TIME\nTo take the working folder back: safelight working restore --as-of TIME\n"
+        + "To list its files: safelight files --folder FOLDER --as-of TIME\nTo take the working folder back: safelight working restore --as-of TIME\n"
 }
 
 pub(super) fn files(document: &FolderFilesDoc) -> String {
@@ -92,7 +92,7 @@ pub(super) fn files(document: &FolderFilesDoc) -> String {
 }
 
 pub(super) fn never_kept(left_out: &[String]) -> String {
-    paths("Left out as caches or litter, or by your patterns", left_out)
+    paths("Not backed up, because they are caches, system files or excluded by you", left_out)
 }
 
 /// Paths under a heading; nothing where there are none.

@@ -71,10 +71,10 @@ fn listed(document: &InboxDoc) -> String {
     for line in &document.accepted {
         let files = counted(line.files, "file", "files");
         let (shoot, size, vault) = (name_or_id(line), bytes(line.bytes), plain(&line.taken_in_by));
-        text.push_str(&format!("Accepted {files} ({size}) that {vault} took into {shoot}.\n"));
+        text.push_str(&format!("Accepted {files} ({size}) that {vault} imported into {shoot}.\n"));
     }
     if !document.accepted.is_empty() {
-        text.push_str("What is still coming in there is accepted with it, for a day.\n");
+        text.push_str("Photos that arrive there in the next 24 hours are accepted too.\n");
     }
     if document.inbox.is_empty() {
         text.push_str("The inbox is empty.\n");
@@ -82,7 +82,7 @@ fn listed(document: &InboxDoc) -> String {
     }
     text.push_str(&table(&HEAD, document.inbox.iter().map(row)));
     if document.inbox.iter().any(|line| line.waits) {
-        text.push_str("What WAITS is not protected before you accept it: keep the cards.\n");
+        text.push_str("Photos marked WAITS are not protected until you accept them, so keep the cards.\n");
     }
     text.push_str(match document.may_decide {
         true => {

@@ -20,8 +20,9 @@ use super::{phrase, question};
 
 /// `init`
 #[derive(Debug, Args)]
-#[command(after_help = "Example: safelight init --name studio --site studio --volume /photos/safelight\n\n\
-                        Left out on a terminal, all of it is asked for.")]
+#[command(after_help = "Example: safelight init --name studio --site studio --volume /photos/safelight\n\
+ \n\
+ In a terminal, Safelight asks for any options that you leave out.")]
 pub struct InitArgs {
     /// The first node.
     #[command(flatten)]
@@ -48,9 +49,9 @@ pub(super) fn create(args: InitArgs, global: &GlobalArgs) -> Result<MemberDoc, F
     if let Some(file) = &phrase_out
         && is_below(file, &home)
     {
-        let message = format!("{} is inside Safelight's data folder; nothing was made", file.display());
+        let message = format!("{} is inside Safelight's data folder; nothing was created", file.display());
         return Err(Failure::usage(message).next(
-            "write the phrase somewhere else: who finds this computer must not find the phrase with it",
+            "save the phrase somewhere else, so that somebody who steals this computer does not get it too",
         ));
     }
     let phrase = new_phrase()?;
@@ -63,10 +64,8 @@ pub(super) fn create(args: InitArgs, global: &GlobalArgs) -> Result<MemberDoc, F
 }
 
 pub(super) fn page(_: &MemberDoc) -> String {
-    "Your library is ready, with this computer as its first studio.\n\
-     It is not safe yet: photos are only safe in several places.\n\
-     Next: safelight run\n\
-     Then let a second place in: safelight invite\n"
+    "Your library is ready, with this computer as its first studio.\nIt is not safe yet, because photos need an \
+     off-site copy.\nNext: safelight run\nThen add a second place: safelight invite\n"
         .to_owned()
 }
 
@@ -77,7 +76,7 @@ fn why_unseen(json: bool) -> Option<&'static str> {
     match (json, at_a_terminal) {
         (true, _) => Some("with --json the recovery phrase is not shown"),
         (false, false) => Some(
-            "nobody is here to write the recovery phrase down, and in a log others would find it; nothing was made",
+            "there is no terminal to show the recovery phrase on, and a log is not private; nothing was created",
         ),
         (false, true) => None,
     }

@@ -63,7 +63,8 @@ pub fn invite(args: InviteArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         return match made.document["expects"] == expect.as_str() {
             true => Ok(Shown::new(made, page)),
             false => Err(Failure::new(
-                "the Safelight that runs here is older than this command, and does not know --expect; nobody comes in by this code",
+                "the running Safelight is older than this command and does not support --expect, so this code \
+                 cannot be used",
             )
             .next("restart it with this version")),
         };
@@ -73,7 +74,8 @@ pub fn invite(args: InviteArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     }
     if !watched {
         tell(
-            "It comes in only when you say so. When it joins, its screen shows a short code. Then type: safelight invite-answer SHORT-CODE",
+            "The new studio needs your approval. When it joins, its screen shows a short code. Then type: \
+             safelight invite-answer SHORT-CODE",
         );
         return Ok(Shown::new(made, page));
     }
@@ -89,7 +91,7 @@ fn admit(client: &Client, invite: &str, expires: &str) -> Result<Outcome, Failur
     let wait = |newcomer| InviteWait { invite: invite.to_owned(), newcomer }.into();
     let mut display = Display::new();
     let mut promise = Some(format!(
-        "\nStay here: it comes in only when you say so. Waiting for it until {}; Ctrl-C ends the invite.",
+        "\nKeep this window open to approve the new studio. Waiting for it until {}; Ctrl-C ends the invite.",
         moment(expires)
     ));
     let came = client.perform(wait(None), |report| {
@@ -112,7 +114,7 @@ fn admit(client: &Client, invite: &str, expires: &str) -> Result<Outcome, Failur
                 }
             });
             if asking.load(Ordering::Relaxed) {
-                let answered = || format!("{who} was let in by `safelight invite-answer`");
+                let answered = || format!("{who} was approved with `safelight invite-answer`");
                 let told = end.as_ref().map_or_else(|failure| plain(&failure.message), |_| answered());
                 tell(&format!("\n{told}. Press Enter."));
             }
@@ -125,7 +127,7 @@ fn admit(client: &Client, invite: &str, expires: &str) -> Result<Outcome, Failur
             let (invite, newcomer) = (invite.to_owned(), newcomer.node.clone());
             client.perform(InviteAnswer { invite, newcomer, same, short_code: None }.into(), |_| {})?;
             if same {
-                say(&format!("Waiting until {who} says the same."))?;
+                say(&format!("Waiting for {who} to confirm too."))?;
             }
         }
         watching.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
@@ -144,9 +146,9 @@ fn name_of(newcomer: &NewcomerDoc) -> String {
 }
 
 /// What to do where nobody outside gets through.
-const ONLY_NEAR: &str = "\nFrom outside this home or office nobody gets through to this computer. If the other one is outside and can be \
-    reached itself, as a\ncloud server can, type here while `join` waits there: safelight nodes call HOST\n\
-    Otherwise `safelight doctor` says what to do.\n";
+const ONLY_NEAR: &str = "\nYour router blocks incoming connections, so a computer elsewhere cannot reach this \
+ one. If the other computer has a public\naddress, as a cloud server does, run this here while `join` waits \
+ there: safelight nodes call HOST\nOtherwise `safelight doctor` says what to do.\n";
 
 /// The code; drawn, too, where a telephone could read it off the screen.
 pub(super) fn page(document: &InviteDoc) -> String {
@@ -155,13 +157,13 @@ pub(super) fn page(document: &InviteDoc) -> String {
     let drawn = io::stdout().is_terminal().then(|| qr::on_screen(&code)).flatten();
     let code = plain(&code);
     let may = match document.role.as_str() {
-        "studio" => "a studio: it can see every photo",
-        _ => "a vault: it keeps photos that it cannot see",
+        "studio" => "a studio, which can see every photo",
+        _ => "a vault, which stores encrypted photos and cannot see them",
     };
     format!(
-        "On the other computer, with its own name, place and folder:\n\n  \
-         safelight join {code} \\\n      --name NAME --site PLACE --volume FOLDER\n  safelight run\n\n\
-         {}The code lets in one computer, as {may}. It holds until {}.\n{}",
+        "On the other computer, with its own name, place and folder:\n\n  safelight join {code} \\\n      --name \
+         NAME --site PLACE --volume FOLDER\n  safelight run\n\n{}The code adds one computer, as {may}. It works \
+         until {}.\n{}",
         drawn.map(|qr| format!("{qr}\n\n")).unwrap_or_default(),
         moment(&document.expires),
         if document.only_near { ONLY_NEAR } else { "" },
@@ -176,10 +178,10 @@ pub(super) fn newcomer(document: &NewcomerDoc) -> String {
         _ if document.admitted => format!("{who} is a studio of this library now.\n"),
         Welcome::Admitted | Welcome::Confirmed => {
             format!(
-                "{who} may come in. It is a studio of this library as soon as the people there say the same.\n"
+                "{who} is approved. It becomes a studio of this library once the people there confirm too.\n"
             )
         }
-        Welcome::Refused => format!("{who} was not let in, and the invite is over.\n"),
+        Welcome::Refused => format!("{who} was refused, and the invite has ended.\n"),
         Welcome::Waiting => {
             format!("{who} asks to become a studio, which can see every photo, and waits for your answer.\n")
         }

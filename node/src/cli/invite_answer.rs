@@ -48,7 +48,7 @@ pub(super) fn page(document: &NewcomersDoc) -> String {
     let waits = document.newcomers.iter().any(|newcomer| newcomer.state == Welcome::Waiting);
     let mut text: String = document.newcomers.iter().map(told).collect();
     if document.newcomers.is_empty() {
-        text.push_str("Nobody waits for an answer.\n");
+        text.push_str("No computer is waiting for approval.\n");
     }
     if waits {
         text.push_str(
@@ -67,7 +67,7 @@ fn say(client: &Client, answer: InviteAnswer) -> Result<NewcomerDoc, Failure> {
 fn too_old(failure: Failure) -> Failure {
     match failure.exit {
         Exit::Usage => {
-            Failure::new("the Safelight that runs here is older than this command; nobody was let in")
+            Failure::new("the running Safelight is older than this command, so no computer was added")
                 .next("restart it with this version, and invite again")
         }
         _ => failure,

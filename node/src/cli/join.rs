@@ -26,9 +26,9 @@ const WAIT_FOR_PEOPLE: Duration = Duration::from_secs(600);
 /// `join`
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Example: safelight join SAFELIGHT-... --name toms-nas --site friend --volume /photos/safelight\n\n\
-                        Left out on a terminal, all of it is asked for. Where Safelight runs already, that library becomes a guest: \
-                        give it one folder with a limit, as in /photos/Anna,capacity=2TB."
+    after_help = "Example: safelight join SAFELIGHT-... --name toms-nas --site friend --volume /photos/safelight\n\
+     \n\
+     In a terminal, Safelight asks for any options that you leave out. If this computer has its own library, the other library becomes a guest. Give it one folder with a limit, as in /photos/Anna,capacity=2TB."
 )]
 pub struct JoinArgs {
     /// The code that `safelight invite` printed
@@ -67,14 +67,14 @@ fn host(code: &str, node: NewNodeArgs, global: &GlobalArgs) -> Result<Shown, Fai
         volume,
     };
     global.ask(request, |_| {
-        "This computer keeps that library's backup now, beside its own work.\nNext: safelight guests\n".into()
+        "This computer now also keeps that library's backup.\nNext: safelight guests\n".into()
     })
 }
 
 /// Asks for the code of an invite.
 pub(super) fn ask_code() -> Result<String, Failure> {
     ask_for("Which code did `safelight invite` print?", None, |typed| match typed {
-        "" => Err("A code is needed; it is made on a computer of the library".into()),
+        "" => Err("A code is needed. Create it on a computer of the library".into()),
         typed => Ok(typed.to_owned()),
     })
 }
@@ -86,7 +86,7 @@ pub(super) fn enter(args: JoinArgs, global: &GlobalArgs) -> Result<MemberDoc, Fa
         Some(code) => code,
         None if global.asks() => ask_code()?,
         None => {
-            return Err(Failure::usage("the code is missing; nothing was made")
+            return Err(Failure::usage("the code is missing; nothing was created")
                 .next("make one with `safelight invite` on a computer of the library"));
         }
     };
@@ -102,9 +102,10 @@ pub(super) fn enter(args: JoinArgs, global: &GlobalArgs) -> Result<MemberDoc, Fa
         {
             attend(patience, |reporter| runtime.block_on(joining.decline(reporter)));
             return Err(Failure::new(
-                "the short codes are not the same: another computer may be in between; nothing was made here",
+                "the short codes do not match, so another computer may be intercepting the connection; nothing \
+                 was created here",
             )
-            .next("ask for a new invite, in a way that nobody else can read"));
+            .next("ask for a new invite over a private channel"));
         }
         attend(patience, |reporter| runtime.block_on(joining.finish(reporter)))
     })
@@ -118,7 +119,7 @@ fn is_accepted(compare: &Compare, global: &GlobalArgs) -> Result<bool, Failure> 
         return Ok(true);
     }
     let situation = format!(
-        "The person who made the invite at {site} is asked, too. The short code is on the screen of `invite` there."
+        "The person who made the invite at {site} must confirm too. Their screen shows the short code."
     );
     ask(&situation, &format!("Does the inviting screen show {code}?"))
 }

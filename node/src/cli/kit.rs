@@ -49,12 +49,12 @@ pub fn kit(args: KitArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         && known.library != library
     {
         return Err(Failure::new(format!(
-            "this recovery phrase belongs to another library ({}…) than the one in {} ({}…); no page was made",
+            "this recovery phrase belongs to another library ({}…) than the one in {} ({}…); no page was created",
             short(&library),
             home.display(),
             short(&known.library)
         ))
-        .next("take the phrase that was written down when this library was created; for the other one, name its folder with --home"));
+        .next("use the phrase that you wrote down when this library was created. For the other library, give its folder with --home"));
     }
     // A page without addresses does not count as made.
     let listed = home.filter(|_| known.as_ref().is_some_and(|known| !known.nodes.is_empty()));
@@ -66,8 +66,8 @@ pub fn kit(args: KitArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     };
     phrase::write_new(&out, text.as_bytes()).map_err(|error| match error.kind() {
         io::ErrorKind::AlreadyExists => {
-            Failure::new(format!("{} is there already, and is not overwritten", out.display()))
-                .next("name a new file")
+            Failure::new(format!("{} already exists, and was not overwritten", out.display()))
+                .next("choose a new file")
         }
         _ => Failure::new(format!("the page cannot be written to {}: {error}", out.display())),
     })?;
@@ -201,13 +201,13 @@ fn addresses(nodes: &[NodeDoc]) -> String {
             text.push_str(&format!("      {}{only}\n", plain(address)));
         }
         if typed.iter().all(|(_, is_near)| *is_near) {
-            text.push_str("      from elsewhere only through the other computers\n");
+            text.push_str("      reachable from elsewhere only through your other computers\n");
         }
         from_elsewhere.extend(typed.into_iter().find(|(_, is_near)| !is_near).map(|(address, _)| address));
     }
     from_elsewhere.truncate(PICTURED);
     if let Some(picture) = qr::on_paper(&from_elsewhere.join("\n")).filter(|_| !from_elsewhere.is_empty()) {
-        text += &format!("\nAddresses for a phone's camera, those that work from anywhere:\n\n{picture}\n");
+        text += &format!("\nScan this with a phone for the addresses that work from anywhere:\n\n{picture}\n");
     }
     text
 }

@@ -120,7 +120,8 @@ fn sent(link: &ClientLinkDoc) -> String {
     };
     let who = if link.has_password { "this link and its password" } else { "this link" };
     format!(
-        "{}\n\nWhoever has {who} sees {} ({}) of \"{}\" until {}.\n{told}{next}To end it sooner: safelight links end {}\n",
+        "{}\n\nAnybody with {who} can see {} ({}) of \"{}\" until {}.\n{told}{next}To end it sooner: safelight \
+         links end {}\n",
         plain(&link.way.url),
         counted(link.files, "file", "files"),
         bytes(link.bytes),

@@ -38,10 +38,10 @@ pub(super) fn page(document: &LostDoc) -> String {
     let verdict = match document.verdict {
         Verdict::Safe { .. } => "Everything is safe without it.",
         Verdict::CatchingUp => {
-            "What was there is being copied again to other places.\nNext: safelight status"
+            "Its backup is being rebuilt at your other places.\nNext: safelight status"
         }
-        Verdict::AtRisk => "Not everything is protected at present.\nNext: safelight status",
-        Verdict::Lost => "Some photos are on no other known drive.\nNext: safelight status",
+        Verdict::AtRisk => "Some photos do not have enough backups now.\nNext: safelight status",
+        Verdict::Lost => "Some photos are not on any other known drive.\nNext: safelight status",
     };
     format!("Gone for good: {}.\n{verdict}\n", names.join(", "))
 }

@@ -47,7 +47,7 @@ impl NewNodeArgs {
             self.name = Some(name);
         }
         if self.site.is_none() {
-            let site = ask_for("Where is it? Studio, home, a friend's name:", Some("studio"), values::site)?;
+            let site = ask_for("Where is it? For example studio, home, or a friend's name:", Some("studio"), values::site)?;
             self.site = Some(site);
         }
         Ok(())
@@ -68,13 +68,13 @@ impl NewNodeArgs {
     pub fn plan(mut self, global: &GlobalArgs) -> Result<NodePlan, Failure> {
         let missing = self.missing();
         if !missing.is_empty() && !global.asks() {
-            return Err(Failure::usage(format!("say also: {}; nothing was made", missing.join(" ")))
+            return Err(Failure::usage(format!("these options are also needed: {}; nothing was created", missing.join(" ")))
                 .next("safelight --help"));
         }
         self.ask_who()?;
         let Self { name, site, volumes } = self.or_volumes(|| Ok(vec![ask_folder()?]))?;
         let (Some(name), Some(site)) = (name, site) else {
-            let message = "the name or the place of this computer is missing; nothing was made";
+            let message = "the name or the place of this computer is missing; nothing was created";
             return Err(Failure::usage(message));
         };
         NodePlan::parse(&name, &site, &volumes).inspect(|plan| plan.limits().for_each(|limit| tell(&limit)))
@@ -82,7 +82,7 @@ impl NewNodeArgs {
 }
 
 fn ask_folder() -> Result<String, Failure> {
-    ask_for("Which folder is to keep the photos? Best on a drive of its own:", None, |typed| {
+    ask_for("Which folder should hold the backup? A separate drive is best:", None, |typed| {
         if typed.is_empty() { Err("A folder is needed".into()) } else { values::folder(typed) }
     })
 }

@@ -48,11 +48,11 @@ pub fn nodes(args: NodesArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 }
 
 fn called(_: &NodeCallDoc) -> String {
-    "It answers. `join` goes on there now.\n".to_owned()
+    "Connected. `join` now continues on that computer.\n".to_owned()
 }
 
 fn addressed(_: &NodeAddressDoc) -> String {
-    "This computer looks for it there now, and remembers it.\nNext: safelight nodes\n".to_owned()
+    "Safelight has saved that address, and is trying it now.\nNext: safelight nodes\n".to_owned()
 }
 
 pub(super) fn page(document: &NodesDoc) -> String {

@@ -195,7 +195,7 @@ impl MailArgs {
 fn one(source: &Path, what: &str) -> Result<Secret, Failure> {
     match secret::read(source, what)?.as_slice() {
         [one] => Ok(one.clone()),
-        _ => Err(Failure::usage(format!("{what} has to stand alone in {}", source.display()))),
+        _ => Err(Failure::usage(format!("{what} must be the only text in {}", source.display()))),
     }
 }
 
@@ -215,7 +215,7 @@ fn added(document: &NotifyDoc) -> String {
 
 pub(super) fn listed(document: &NotifyDoc) -> String {
     if document.ways.is_empty() {
-        return "Nobody is told of anything. Choose how: safelight notify add --help\n".to_owned();
+        return "No alerts are set up. To add one: safelight notify add --help\n".to_owned();
     }
     let row = |way: &WayDoc| {
         let state = match (&way.failing_since, &way.arrived) {
@@ -229,14 +229,14 @@ pub(super) fn listed(document: &NotifyDoc) -> String {
     let head = [("name", Left), ("to", Left), ("last message", Left), ("waiting", Right)];
     let mut text = table(&head, document.ways.iter().map(row));
     for (way, reason) in document.ways.iter().filter_map(|way| Some((way, way.reason.as_ref()?))) {
-        text.push_str(&format!("{}: {}. It is tried again by itself.\n", plain(&way.name), plain(reason)));
+        text.push_str(&format!("{}: {}. Safelight retries automatically.\n", plain(&way.name), plain(reason)));
     }
     text
 }
 
 fn tested(document: &NotifyTestDoc) -> String {
     let line = |test: &TestDoc| match &test.reason {
-        None => format!("{}: sent to {}. Look whether it is there.\n", plain(&test.name), plain(&test.to)),
+        None => format!("{}: sent to {}. Check that it arrived.\n", plain(&test.name), plain(&test.to)),
         Some(reason) => format!("{}: FAILED: {}.\n", plain(&test.name), plain(reason)),
     };
     document.tests.iter().map(line).collect()

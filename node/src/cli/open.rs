@@ -23,7 +23,7 @@ use crate::run::bind;
 use crate::service::{Scope, Service};
 
 const RUNS_HERE: &str =
-    "Safelight runs here until Ctrl-C. To have it start by itself after that: safelight service install";
+    "Safelight runs here until you press Ctrl-C. To start it automatically from now on: safelight service install";
 
 /// `open`
 #[derive(Debug, Args)]

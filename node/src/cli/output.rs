@@ -69,7 +69,7 @@ pub fn show(shown: Shown, json: bool) -> Result<Exit, Failure> {
 
 /// What this program does not understand was written by another version of it.
 pub fn not_understood(error: &serde_json::Error) -> Failure {
-    Failure::new(format!("Unexpected reply from the Safelight that runs here: {error}"))
+    Failure::new(format!("Unexpected reply from the running Safelight: {error}"))
         .next("restart it with the same version as this command")
 }
 

@@ -30,7 +30,7 @@ pub fn phrase(verb: PhraseVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
         Some(file) => phrase::read(&file)?,
         None if !global.asks() => {
             return Err(
-                Failure::usage("nobody is here to type the words").next("name a file: --phrase-file FILE")
+                Failure::usage("there is no terminal to type the words in").next("choose a file: --phrase-file FILE")
             );
         }
         None => {
@@ -45,11 +45,11 @@ pub fn phrase(verb: PhraseVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
 fn type_words(places: &[u64]) -> Result<PhraseText, Failure> {
     if places.is_empty() {
         question::say(
-            "Take the sheet with your 24 words. This once, type all of them; from then on three will do.",
+            "Get the sheet with your 24 words. Type all of them this time. Later checks ask for only three.",
         )?;
         return phrase::ask();
     }
-    question::say("Take the sheet with your 24 words.")?;
+    question::say("Get the sheet with your 24 words.")?;
     let mut words = Zeroizing::new(String::new());
     for place in places {
         let word = question::ask_for(&format!("Word {place}:"), None, |typed| {
@@ -65,7 +65,7 @@ fn type_words(places: &[u64]) -> Result<PhraseText, Failure> {
 }
 
 pub(super) fn page(_: &PhraseDoc) -> String {
-    "Right. You still have your 24 words.\n\
-     Keep the sheet in another building than the studio: a fire must not take both.\n"
+    "Correct. You still have your 24 words.\nKeep the sheet in a different building from your studio, so that \
+     one fire cannot destroy both.\n"
         .to_owned()
 }

@@ -65,7 +65,7 @@ pub fn plan(verb: PlanVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
             (_, Some(site)) => Target::Site(site.name().to_owned()),
             (Some(what), None) => Target::One(volume_name(what)?),
             (None, None) => {
-                return Err(Failure::usage("say which computer, drive or place were lost")
+                return Err(Failure::usage("name the computer, drive or place to test")
                     .next("safelight nodes; safelight volumes"));
             }
         }),
@@ -163,10 +163,10 @@ pub(super) fn links(links: &[LinkDoc]) -> String {
         };
         let why = match link.why.as_str() {
             "new" => "new photos",
-            "re-made" => "copied again, for what was lost",
+            "re-made" => "rebuilt to replace lost copies",
             "moved" => "off what leaves",
             "better" => "better protection",
-            "re-coded" => "stored in another way",
+            "re-coded" => "stored in a new layout",
             "levelling" => "off a full drive",
             "packed" => link.note.as_deref().unwrap_or("freeing space"),
             other => other,
@@ -183,7 +183,7 @@ fn on_the_way(lowest: &LowestDoc) -> String {
         return format!("LOST FOR GOOD: {}.", counted(lowest.files_lost, "file", "files"));
     }
     if !lowest.readable {
-        return "On the way some photos cannot be read: too many drives are away.".into();
+        return "Meanwhile some photos cannot be read, because too many drives are offline.".into();
     }
     let drives = match lowest.survives_volumes {
         0 => "no further drive may fail".to_owned(),
@@ -193,23 +193,23 @@ fn on_the_way(lowest: &LowestDoc) -> String {
     let sites: Vec<String> = lowest.fatal_sites.iter().map(|site| plain(site)).collect();
     let sites = match sites.as_slice() {
         [] => "any one place may be lost".to_owned(),
-        sites => format!("the loss of {} would be fatal", sites.join(" or of ")),
+        sites => format!("losing {} would lose photos", sites.join(" or of ")),
     };
-    format!("On the way, at its weakest: nothing is lost, {drives}, and {sites}.")
+    format!("At the weakest point during the change, nothing is lost, {drives}, and {sites}.")
 }
 
 fn healing(after: Verdict, unhealable: &[UnhealableDoc]) -> String {
     match (unhealable.is_empty(), after) {
         (true, Verdict::Safe { .. }) => {
-            return "Afterwards there is room to make up for the loss of any one place or drive.\n".into();
+            return "Afterwards there is enough space to rebuild after losing any one place or drive.\n".into();
         }
-        (true, _) => return "What is not safe then has nothing to spare for a further loss.\n".into(),
+        (true, _) => return "The shoots that are not safe then could not survive another loss.\n".into(),
         (false, _) => {}
     }
-    let mut text = String::from("Afterwards the drives that are left could not make up for the loss of:\n");
+    let mut text = String::from("Afterwards your remaining drives could not rebuild the backup after losing:\n");
     for loss in unhealable {
         let why = match loss.last_studio {
-            true => " (then no studio is left: make one first, with `safelight recover`)",
+            true => " (no studio would be left, so set one up first with `safelight recover`)",
             false => "",
         };
         let what = if loss.volume.is_some() { "the drive" } else { "all of" };

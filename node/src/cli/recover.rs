@@ -49,12 +49,11 @@ If only their drives are left, bring all drives together: safelight salvage DRIV
 /// `recover`
 #[derive(Debug, Args)]
 #[command(
-    after_help = format!("{WHAT_MUST_SURVIVE}\n\n\
-                        The page that `safelight kit` made has the words and addresses. It shows a plan, and asks once before it restores\n\
-                        your folders and rebuilds the backup. --to makes a plain copy first, a folder for each shoot.\n\
-                        If it is interrupted, give the same command again, or start Safelight: it goes on by itself.\n\n\
-                        Example: safelight recover --phrase-file phrase.txt --peer nas.example.org \\\n           \
-                        --name studio-2 --site studio --volume /photos/safelight")
+    after_help = format!("{WHAT_MUST_SURVIVE}\n\nYour recovery kit has the words and addresses. This command \
+     shows a plan, and asks once before it restores\nyour folders and rebuilds the backup. --to makes a plain \
+     copy first, a folder for each shoot.\nIf it is interrupted, run the same command again, or start Safelight \
+     to continue.\n\nExample: safelight recover --phrase-file phrase.txt --peer nas.example.org \\\n           \
+     --name studio-2 --site studio --volume /photos/safelight")
 )]
 pub struct RecoverArgs {
     /// The recovery phrase; - reads standard input
@@ -93,7 +92,7 @@ pub fn recover(args: RecoverArgs, global: &GlobalArgs) -> Result<Shown, Failure>
     let RecoverArgs { phrase_file, mut peers, address, access, as_of, node, to, name_template, stolen, yes } =
         args;
     if phrase_file.is_none() && !global.asks() {
-        return Err(Failure::usage("this needs the recovery phrase; nothing was made")
+        return Err(Failure::usage("this needs the recovery phrase; nothing was created")
             .next("safelight recover --phrase-file FILE --peer HOST"));
     }
     let phrase = match phrase_file {
@@ -193,7 +192,7 @@ fn carry_out_plan(
         return Ok(None);
     };
     if service.install().inspect_err(|failure| tell(&failure.told())).is_ok() {
-        tell("Safelight now starts whenever you log in, and goes on by itself if you close this window.");
+        tell("Safelight now starts whenever you log in, and continues if you close this window.");
         return Ok(Some((follow(waiting)?, true)));
     }
     Ok(Some((while_running(&dir, is_rehearsal, || follow(waiting))?, false)))
@@ -245,14 +244,14 @@ fn page_with_plan(Finished { recovered, plan, running }: &Finished) -> String {
 pub(super) fn page(document: &RecoverDoc) -> String {
     let mut text = "This computer is a studio of your library again.\n".to_owned();
     if let Some(as_of) = &document.as_of {
-        text.push_str(&format!("It knows the library as it was at {}, or later.\n", moment(as_of)));
+        text.push_str(&format!("It has the library as it was at {}, or later.\n", moment(as_of)));
     }
     if document.restored.files > 0 || !document.restored.files_failed.is_empty() {
         text.push_str(&came_back(&document.restored));
     }
     if !document.restored.files_failed.is_empty() {
         text.push_str(
-            "Once there is room and the other computers are on, the same command brings the rest.\n",
+            "Make room and turn on your other computers, then run the same command to restore the rest.\n",
         );
     }
     text.extend(document.takeover.as_ref().map(takeover::page));
@@ -261,15 +260,15 @@ pub(super) fn page(document: &RecoverDoc) -> String {
         if document.restored.lacks_pieces() {
             text.push_str(&format!("\n{MISSING_PIECES}"));
         }
-        text.push_str("\nOnce Safelight runs here, say of each that is gone for good:\n");
+        text.push_str("\nOnce Safelight is running here, report each one that is gone for good:\n");
         for node in &document.silent {
             let has_namesake = document.silent.iter().filter(|other| other.name == node.name).count() > 1;
             let meant = if has_namesake { short(&node.id) } else { last_word(&node.name).to_string() };
             text.push_str(&format!("  safelight lost {meant}\n"));
         }
-        text.push_str("One that was stolen has to be shut out instead, with `safelight remove`.\n");
+        text.push_str("If one was stolen, use `safelight remove` instead.\n");
         text.push_str(
-            "`safelight takeover --yes` gives up the old studio and restores its folders in one step.\n",
+            "`safelight takeover --yes` reports the old studio as lost and restores its folders in one step.\n",
         );
     }
     text.push_str("Next: safelight run\n");

@@ -82,7 +82,7 @@ fn ask_which(candidates: &[ComputerDoc]) -> Result<Option<String>, Failure> {
 fn ask_open_questions(plan: &RecoveryDoc, request: &mut RecoveryPlan) -> Result<bool, Failure> {
     let lost_place = plan.replaces.as_ref().filter(|old| plan.gives_up.contains(old)).map(|old| &old.site);
     for neighbour in plan.waits_for.iter().filter(|one| Some(&one.site) == lost_place) {
-        if ask(&format!("{} does not answer either.", neighbour.describe()), "Is it gone for good, too?")? {
+        if ask(&format!("{} does not answer either.", neighbour.describe()), "Is it gone for good too?")? {
             request.gone.push(neighbour.id.clone());
         }
     }

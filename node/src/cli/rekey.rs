@@ -30,14 +30,12 @@ pub fn rekey(args: &RekeyArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 
 pub(super) fn page(document: &RekeyDoc) -> String {
     format!(
-        "This studio has a new key. Its name, its drives and all photos stay as they are.\n\
-         The other computers refuse the old key ({}) as soon as this one runs again.\n\
-         Whoever has a copy of the old data folder can still read photos on drives that they have, and gets nothing more from \
-         yours.\n\
-         Codes from `safelight invite` that were made here and not used yet are void.\n\
-         Client links and signed-in browsers go on working, also for whoever has that copy. To end them: safelight lockout\n\
-         Next: safelight run\n\
-         Then look through `safelight trash` for what you did not delete, and print a new page with `safelight kit`.\n",
+        "This studio has a new key. Its name, drives and photos are unchanged.\nYour other computers refuse the \
+         old key ({}) as soon as this one runs again.\nAnybody with a copy of the old data folder can still \
+         read photos on drives that they have, but can get nothing more from yours.\nUnused codes from \
+         `safelight invite` on this computer no longer work.\nClient links and signed-in browsers keep working, \
+         also for anybody with that copy. To end them: safelight lockout\nNext: safelight run\nThen check \
+         `safelight trash` for files that you did not delete, and print a new kit with `safelight kit`.\n",
         plain(&short(&document.former))
     )
 }

@@ -56,12 +56,12 @@ pub fn remove(args: RemoveArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
             strangers = strangers_among(&preview)?;
         }
         if preview.undeleted > 0 && !keep_deleted {
-            let situation = "Photos were deleted there that can still be taken back.";
+            let situation = "Photos that were deleted on that computer can still be restored.";
             keep_deleted = ask(situation, "Did you delete them yourself?")?;
         }
         if phrase.is_none() && preview.removed.role == "studio" {
             say(
-                "It is a studio, so the recovery phrase is needed. Type its 24 words; they are kept nowhere.",
+                "It is a studio, so the recovery phrase is needed. Type your 24 words. They are not stored.",
             )?;
             phrase = Some(phrase::ask()?);
         }
@@ -76,7 +76,7 @@ fn strangers_among(preview: &RemovalDoc) -> Result<Vec<String>, Failure> {
     for (names, done) in [(&preview.let_in, "let in"), (&preview.back, "removed")] {
         for name in names {
             let situation = format!("It had {done} {}.", plain(name));
-            if ask(&situation, "Is that a computer you do NOT know, to be shut out with it?")? {
+            if ask(&situation, "Is that a computer you do NOT know, which should be removed too?")? {
                 strangers.push(name.clone());
             }
         }
@@ -88,15 +88,15 @@ fn strangers_among(preview: &RemovalDoc) -> Result<Vec<String>, Failure> {
 pub(super) fn page(document: &RemovalDoc) -> String {
     let who = format!("{} at {}", plain(&document.removed.name), plain(&document.removed.site));
     let mut text = match document.preview {
-        true => format!("Removing {who} shuts it out of your library, for good.\n"),
+        true => format!("Removing {who} locks it out of your library permanently.\n"),
         false => format!("{who} is removed from your library, for good.\n"),
     };
     text.push_str("Whoever has it can still:\n");
     document.can.iter().for_each(|what| text.push_str(&format!("  - {}\n", plain(what))));
-    text.push_str("It cannot any more:\n");
+    text.push_str("It can no longer:\n");
     document.cannot.iter().for_each(|what| text.push_str(&format!("  - {}\n", plain(what))));
     if document.removed.role == "studio" {
-        text.push_str("Safelight cannot change the library's reading key yet: keep your other drives out of foreign hands.\n");
+        text.push_str("Safelight cannot change the library's reading key yet, so keep your other drives away from strangers.\n");
     }
     text += &(stays(document) + &next(document));
     if document.removed.role == "studio" && !document.preview {
@@ -107,10 +107,10 @@ pub(super) fn page(document: &RemovalDoc) -> String {
 
 fn stays(document: &RemovalDoc) -> String {
     let mut text =
-        "Photos that your library has from it stay. What is on its drives counts no longer.\n".to_owned();
+        "Photos from that computer stay in your library. Its drives no longer count as backups.\n".to_owned();
     if !document.let_in.is_empty() {
         let names = some(&document.let_in);
-        text.push_str(&format!("It had let in {names}, and they stay. Remove any that you do not know.\n"));
+        text.push_str(&format!("It had invited {names}, and they stay in your library. Remove any that you do not know.\n"));
     }
     text.extend(document.unheard().into_iter().flat_map(|line| [line, "\n"]));
     if !document.back.is_empty() {
@@ -119,16 +119,16 @@ fn stays(document: &RemovalDoc) -> String {
     }
     if !document.had_removed.is_empty() {
         let count = counted(document.had_removed.len() as u64, "computer", "computers");
-        text.push_str(&format!("Shut out with it: {count} that you did not know.\n"));
+        text.push_str(&format!("Also removed: {count} that you did not know.\n"));
     }
     if !document.had_lost.is_empty() {
         let names = some(&document.had_lost);
-        text.push_str(&format!("It had declared {names} lost, and that stands until they answer again.\n"));
+        text.push_str(&format!("It had reported {names} as lost. That applies until they are online again.\n"));
     }
     if !document.rules.is_empty() {
         let rules = rules_of(&document.rules);
         text +=
-            &format!("It had set these rules, and they stand: {rules}. To change them: safelight rule set\n");
+            &format!("It had set these rules, which still apply: {rules}. To change them: safelight rule set\n");
     }
     if !document.rules_undone.is_empty() {
         let rules = rules_of(&document.rules_undone);
@@ -136,12 +136,12 @@ fn stays(document: &RemovalDoc) -> String {
         let again = of_library
             .map_or("RULE --shoot SHOOT".into(), |set| set.rule.replace("originals", "--originals"));
         text += &format!(
-            "These weaker rules end with it, since a thief may have set them: {rules}. If they were yours, set them again: \
-             safelight rule set {again}\n"
+            "These weaker rules are cancelled, because a thief may have set them: {rules}. If they were yours, \
+             set them again: safelight rule set {again}\n"
         );
     }
     if document.undeleted > 0 {
-        text.push_str("Photos that were deleted there come back. Delete again what you did not want.\n");
+        text.push_str("Photos that were deleted on that computer are restored. Delete any again that you did not want.\n");
     }
     if document.deletions > 0 {
         text.push_str("Other photos that were deleted there stay deleted.\n");
@@ -178,8 +178,8 @@ fn next(document: &RemovalDoc) -> String {
     let safety = match document.verdict {
         Verdict::Safe { .. } => return "Everything is safe without it.\n".to_owned(),
         Verdict::CatchingUp => "All photos can be read, and are being copied to other drives.",
-        Verdict::AtRisk => "Not everything is protected at present.",
-        Verdict::Lost => "Some photos are on no other known drive.",
+        Verdict::AtRisk => "Some photos do not have enough backups now.",
+        Verdict::Lost => "Some photos are not on any other known drive.",
     };
     let name = |name: &Option<String>| name.clone().unwrap_or_else(|| "(sealed)".to_owned());
     let names: Vec<String> = document.shoots.iter().map(|shoot| name(&shoot.name)).collect();

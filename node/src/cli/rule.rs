@@ -22,8 +22,9 @@ pub enum RuleVerb {
     },
     /// Ask for another rule
     #[command(
-        after_help = "3-2-1 means: survive the loss of any 2 drives, on 2 kinds of drive, and of any 1 place.\n\n\
-                            Example: safelight rule set 3-2-1 --shoot \"Smith wedding\""
+        after_help = "3-2-1 means 3 copies, on 2 types of storage, with 1 of them off-site.\n\
+         \n\
+         Example: safelight rule set 3-2-1 --shoot \"Smith wedding\""
     )]
     Set(RuleSetArgs),
 }
@@ -62,7 +63,7 @@ pub fn rule(verb: RuleVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
             if originals {
                 rule = rule.with_originals().ok_or_else(|| {
                     Failure::usage(format!(
-                        "without originals too little of {rule} is left; nothing was changed"
+                        "{rule} has too few copies for the originals to be one of them; nothing was changed"
                     ))
                     .next("use 3-2-1, or more copies")
                 })?;
@@ -77,13 +78,13 @@ pub(super) fn page(document: &RuleDoc) -> String {
     let mut text = format!("The rule of {whose} is {}", plain(&document.rule));
     match document.spend_percent {
         Some(percent) => {
-            text += &format!("; spare room may buy more, up to {}x.\n", f64::from(percent) / 100.0)
+            text += &format!("; spare space is used for extra protection, up to {}x.\n", f64::from(percent) / 100.0)
         }
-        None => text.push_str(", with as little storage as that takes.\n"),
+        None => text.push_str(", using as little storage as possible.\n"),
     }
     if let Some(chance) = document.yearly_loss {
         let chance = odds(chance);
-        text += &format!("Chance to lose photos within a year, with drives of 5 TB: {chance}. {NOT_IN_IT}\n");
+        text += &format!("Chance of losing photos within a year, with drives of 5 TB: {chance}. {NOT_IN_IT}\n");
     }
     text.extend(document.advice.as_deref().map(|advice| format!("{}\n", plain(advice))));
     text

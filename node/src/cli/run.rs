@@ -67,8 +67,8 @@ fn loopback(asked: &HostPort) -> Result<Loopback, Failure> {
     Loopback::new(address).ok_or_else(|| {
         let port = if address.port() == 0 { DEFAULT_PORT } else { address.port() };
         Failure::usage(format!(
-            "other computers would reach the dashboard on {asked} without encryption. Safelight was not started, and \
-             your photos are untouched"
+            "other computers would reach the dashboard on {asked} without encryption. Safelight was not started, \
+             and your photos are not affected"
         ))
         .next(format!(
             "start it with --dashboard 127.0.0.1:{port}, then on the other computer: \

@@ -63,7 +63,7 @@ pub fn text(source: &Path, what: &str, opened: impl FnOnce(&File)) -> Result<Zer
     let reason =
         match (file.and_then(|file| file.take(MAX_FILE).read_to_end(&mut bytes)), no_plain_text(&bytes)) {
             (Ok(_), None) => return Ok(decode_text(&bytes)),
-            (Ok(_), Some(kind)) => format!("{} is {kind}, and no plain text", source.display()),
+            (Ok(_), Some(kind)) => format!("{} is {kind}, not plain text", source.display()),
             (Err(error), _) => format!("{what} cannot be read from {}: {error}", source.display()),
         };
     Err(Failure::new(reason).next(SAVE_AS_TEXT))
@@ -72,8 +72,8 @@ pub fn text(source: &Path, what: &str, opened: impl FnOnce(&File)) -> Result<Zer
 /// What people take for a text file, and is none.
 fn no_plain_text(bytes: &[u8]) -> Option<&'static str> {
     const KINDS: [(&[u8], &str); 5] = [
-        (b"PK\x03\x04", "a document of an office program"),
-        (b"\xd0\xcf\x11\xe0", "a document of an office program"),
+        (b"PK\x03\x04", "an office document"),
+        (b"\xd0\xcf\x11\xe0", "an office document"),
         (b"%PDF-", "a PDF"),
         (b"\xff\xd8\xff", "a picture"),
         (b"\x89PNG", "a picture"),
@@ -85,7 +85,7 @@ fn no_plain_text(bytes: &[u8]) -> Option<&'static str> {
 fn ask(what: &str) -> Result<Zeroizing<String>, Failure> {
     let broke = |error: io::Error| Failure::new(format!("{what} cannot be read: {error}")).next(SAVE_AS_TEXT);
     let _silence = HiddenInput::begin().map_err(broke)?;
-    tell(&format!("Type or paste {what}. It does not show on the screen."));
+    tell(&format!("Type or paste {what}. It is not shown on the screen."));
     let mut line = Zeroizing::new([0; LINE]);
     let read = unbuffered_stdin().and_then(|mut input| input.read(&mut line[..])).map_err(broke)?;
     match line[..read].contains(&INTERRUPT) {

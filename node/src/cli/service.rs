@@ -63,7 +63,7 @@ pub fn service(verb: ServiceVerb, global: &GlobalArgs) -> Result<Shown, Failure>
 }
 
 fn removed(_: &ServiceDoc) -> String {
-    "Safelight does not start by itself any more. Your photos, drives and its data folder are untouched.\n"
+    "Safelight does not start automatically any more. Your photos, drives and its data folder are untouched.\n"
         .to_owned()
 }
 
@@ -75,18 +75,18 @@ pub(super) fn page(document: &ServiceDoc) -> String {
         Scope::Machine => (" --machine", "this computer starts"),
     };
     if !installed {
-        return format!("Safelight does NOT start by itself.\nNext: safelight service install{flag}\n");
+        return format!("Safelight does NOT start automatically.\nNext: safelight service install{flag}\n");
     }
     let mut text = if *running { "Safelight runs" } else { "Safelight does NOT run" }.to_owned();
     text.push_str(&match enabled {
-        true => format!(", and starts by itself when {when}.\n"),
-        false => ", and does NOT start by itself.\n".to_owned(),
+        true => format!(", and starts automatically when {when}.\n"),
+        false => ", and does NOT start automatically.\n".to_owned(),
     });
     if let Some(says) = &document.says {
         text.push_str(&format!("It says: {}.\n", plain(says)));
     }
     if *running && !document.runs_without_login && !STARTS_AT_LOGIN {
-        text.push_str("It stops when you log out. To keep it running then, too: loginctl enable-linger\n");
+        text.push_str("It stops when you log out. To keep it running then too: loginctl enable-linger\n");
     }
     match (running, has_library, scope) {
         (true, ..) => {}

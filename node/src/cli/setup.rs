@@ -22,8 +22,8 @@ use crate::setup::SetupDoc;
 
 /// `setup`
 #[derive(Debug, Args)]
-#[command(after_help = "Left out on a terminal, all of it is asked for. For scripts:\n  \
-                  safelight setup --join SAFELIGHT-... --name toms-nas --site friend --volume /mnt/photos --start machine")]
+#[command(after_help = "In a terminal, Safelight asks for any options that you leave out. For scripts:\n  \
+ safelight setup --join SAFELIGHT-... --name toms-nas --site friend --volume /mnt/photos --start machine")]
 pub struct SetupArgs {
     /// Create a new library
     #[arg(long, conflicts_with = "join")]
@@ -126,7 +126,7 @@ fn check_complete(args: &SetupArgs) -> Result<(), Failure> {
     if missing.is_empty() {
         return Ok(());
     }
-    let message = format!("nobody is here to be asked; say also: {}; nothing was made", missing.join(", "));
+    let message = format!("there is no terminal to ask in, so these options are also needed: {}; nothing was created", missing.join(", "));
     Err(Failure::usage(message).next("safelight setup --help"))
 }
 
@@ -167,14 +167,14 @@ fn ask_way() -> Result<Option<Way>, Failure> {
 }
 
 fn ask_drives(choices: &[DriveChoice]) -> Result<Vec<String>, Failure> {
-    say("Which drives are to keep photos? Safelight fills a folder on each and touches nothing else.")?;
+    say("Which drives should hold the backup? Safelight uses one folder on each and changes nothing else.")?;
     for (at, DriveChoice { folder, space, media }) in choices.iter().enumerate() {
         let kind = media.map_or_else(String::new, |media| format!(", {media}"));
         say(&format!("  {}  {}  ({} free{kind})", at + 1, folder.display(), bytes(space.free)))?;
     }
     let (question, usual) = match choices.is_empty() {
-        true => ("No drive was found that you may write to. Type a folder:", None),
-        false => ("One number or several, such as 1 2, or another folder:", Some("1")),
+        true => ("No writable drive was found. Type a folder:", None),
+        false => ("Type one or more numbers, such as 1 2, or another folder:", Some("1")),
     };
     ask_for(question, usual, |typed| chosen(typed, choices))
 }
@@ -190,7 +190,7 @@ fn chosen(typed: &str, choices: &[DriveChoice]) -> Result<Vec<String>, String> {
             let folder =
                 |number: &usize| Some(choices.get(number.checked_sub(1)?)?.folder.display().to_string());
             let folders: Option<Vec<_>> = numbers.iter().map(folder).collect();
-            folders.ok_or_else(|| format!("There are only the numbers 1 to {}", choices.len()))
+            folders.ok_or_else(|| format!("Choose a number from 1 to {}", choices.len()))
         }
         Ok(_) => Err("A folder is needed".into()),
         Err(_) => Ok(vec![super::values::folder(typed)?]),
@@ -199,11 +199,11 @@ fn chosen(typed: &str, choices: &[DriveChoice]) -> Result<Vec<String>, String> {
 
 fn ask_start(usual: Start, global: &GlobalArgs) -> Result<Start, Failure> {
     let question = match usual {
-        Start::Machine => "Is Safelight to start by itself with this computer? Yes or no:",
-        _ => "Is Safelight to start by itself when you log in? Yes or no:",
+        Start::Machine => "Should Safelight start with this computer? Yes or no:",
+        _ => "Should Safelight start when you log in? Yes or no:",
     };
     if let Err(failure) = service_for(usual, global) {
-        say(&format!("Safelight cannot start by itself here: {failure}."))?;
+        say(&format!("Safelight cannot start automatically here: {failure}."))?;
         return Ok(Start::No);
     }
     ask_for(question, Some("yes"), |typed| match typed.to_lowercase().as_str() {
@@ -224,8 +224,8 @@ fn page(document: &SetupDoc) -> String {
     }
     if document.new {
         text.push_str(
-            "\nKeep the 24 words on paper, away from this computer: without them nothing can be recovered.\n\
-             Photos are only safe in several places. Let a second one in: safelight invite\n",
+            "\nKeep the 24 words on paper, away from this computer. Without them, you cannot recover \
+             anything.\nYour photos also need an off-site copy. To add a second place: safelight invite\n",
         );
     }
     text

@@ -21,7 +21,7 @@ pub fn shoots(global: &GlobalArgs) -> Result<Shown, Failure> {
 
 pub(super) fn page(document: &ShootsDoc) -> String {
     if document.shoots.is_empty() {
-        return "No shoots yet. Take photos in: safelight ingest CARD --shoot NAME\n".into();
+        return "No shoots yet. To import photos: safelight ingest CARD --shoot NAME\n".into();
     }
     let row = |DatedShootDoc { shoot, first_taken, last_taken, .. }: &DatedShootDoc| {
         let mut days: Vec<&str> =
@@ -72,7 +72,7 @@ pub(super) fn ask_which(command: &Command, failure: Failure) -> Result<Command, 
     let chosen = ask_for("Which shoot do you mean? Type its number, or Enter for none:", None, |typed| {
         let chosen = typed.parse::<usize>().ok().and_then(|number| candidates.get(number.checked_sub(1)?));
         let fits = chosen.is_some() || typed.is_empty();
-        if fits { Ok(chosen) } else { Err("That is none of these numbers".into()) }
+        if fits { Ok(chosen) } else { Err("That is not one of these numbers".into()) }
     })?;
     let again = || {
         let mut request = serde_json::to_value(command).ok()?;

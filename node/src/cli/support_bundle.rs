@@ -38,17 +38,17 @@ pub fn bundle(args: BundleArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let bundle: BundleDoc = match asked.and_then(read) {
         Ok(bundle) => bundle,
         Err(failure) => {
-            let contents = vec!["the version of Safelight, and why there is no more".to_owned()];
+            let contents = vec!["the version of Safelight, and why the rest is missing".to_owned()];
             BundleDoc { contents, problem: Some(failure.to_string()), ..BundleDoc::empty() }
         }
     };
     write(&args.file, &json_line(&bundle)).map_err(|error| match error.kind() {
         io::ErrorKind::AlreadyExists => {
-            Failure::new(format!("{} is there already, and is not overwritten", args.file.display()))
-                .next("name a new file")
+            Failure::new(format!("{} already exists, and was not overwritten", args.file.display()))
+                .next("choose a new file")
         }
         _ => Failure::new(format!("{} cannot be written: {error}", args.file.display()))
-            .next("name a file on a drive that can be written to"),
+            .next("choose a file on a drive that can be written to"),
     })?;
     let file = args.file.display().to_string();
     let written = WrittenDoc { file, contents: bundle.contents, problem: bundle.problem };
@@ -64,12 +64,12 @@ fn page(document: &WrittenDoc) -> String {
     let mut text = format!("Written to {}.\n", plain(&document.file));
     match &document.problem {
         Some(problem) => text
-            .push_str(&format!("It has only the version, and why there is no more: {}.\n", plain(problem))),
+            .push_str(&format!("It has only the version, because: {}.\n", plain(problem))),
         None => {
             text.push_str("In it:\n");
             document.contents.iter().for_each(|part| text.push_str(&format!("- {}\n", plain(part))));
         }
     }
-    text.push_str("Not in it: photos, names of shoots or files, passwords, your 24 words.\nLook at it before you send it.\n");
+    text.push_str("It contains no photos, names of shoots or files, passwords or recovery words.\nYou can read it before you send it.\n");
     text
 }

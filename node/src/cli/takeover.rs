@@ -14,8 +14,8 @@ use super::recovery_plan::{self, WithPlan};
 /// `takeover`
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Takes over the set-up, then shows the plan for the studio's folders and asks before it goes on.\n\
-                        `safelight recover` does the same on a new computer."
+    after_help = "Takes over the studio's settings, shows the plan for its folders, and asks before it continues.\n\
+     `safelight recover` does the same on a new computer."
 )]
 pub struct TakeoverArgs {
     /// The studio, by name or id [default: the one that does not answer]
@@ -75,7 +75,7 @@ pub fn lockout(global: &GlobalArgs) -> Result<Shown, Failure> {
             counted(done.sessions, "browser", "browsers"),
         );
         format!(
-            "Ended {links} and signed out {sessions}. Your photos are not touched.\n{}",
+            "Ended {links} and signed out {sessions}. Your photos are not affected.\n{}",
             to_do("Left for you", &done.to_do)
         )
     })

@@ -15,8 +15,9 @@ use super::values;
 /// `thin`
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Without --apply it only shows what you would gain. A picture goes only if a later one has nearly all of its bytes. \
-                        Originals, latest versions, pinned moments and the files of links always stay."
+    after_help = "Without --apply, this only shows how much space you would gain. An old version of a picture is \
+     removed only if a later one contains nearly all of it. Originals, latest versions, pinned snapshots and \
+     files in client links are always kept."
 )]
 pub struct ThinArgs {
     /// Keep every version this long [default: 30d]
@@ -49,7 +50,7 @@ pub fn thin(args: ThinArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 }
 
 fn off(_: &ThinDoc) -> String {
-    "All versions are kept from now on. To take back those in the trash: safelight undelete SHOOT\n".into()
+    "All versions are kept from now on. To restore those in the trash: safelight undelete SHOOT\n".into()
 }
 
 fn page(document: &ThinDoc) -> String {
@@ -66,16 +67,17 @@ fn page(document: &ThinDoc) -> String {
             if document.is_on { "Thinning is on" } else { "Thinning is off, so all versions are kept" };
         return text
             + &format!(
-                "{versions} could go, which frees up to {size} in each copy of your library.\n{state}. To thin out like this, now and every day, add --apply.\n"
+                "{versions} could be removed, which frees up to {size} in each copy of your library.\n{state}. \
+                 To remove them, now and every day, add --apply.\n"
             );
     }
     text += &format!(
-        "Put into the trash: {versions}. In time that frees up to {size} in each copy of your library.\n"
+        "Moved to the trash: {versions}. That will free up to {size} in each copy of your library.\n"
     );
     if document.versions_later > 0 {
         let later = counted(document.versions_later, "more goes", "more go");
         text += &format!(
-            "{later} on later days: only from safe shoots, and never so much at once that the brake holds.\n"
+            "{later} on later days, in small batches and only from safe shoots.\n"
         );
     }
     text + "This is done every day from now on. To end it: safelight thin --off\n"

@@ -19,8 +19,8 @@ use super::table::table;
 use super::{complete, values};
 
 /// What to do about a brake that holds.
-const BRAKED: &str = "A lot is to be erased at once, so this computer erases nothing until you confirm.\n\
-                      If you meant all of it: safelight config brake release\n";
+const BRAKED: &str = "A lot was deleted at once, so this computer erases nothing until you confirm.\nIf you \
+ meant all of it: safelight config brake release\n";
 
 /// `delete`, `undelete`
 #[derive(Debug, Args)]
@@ -63,21 +63,21 @@ pub(super) fn deleted(document: &DeletionDoc) -> String {
     let (files, size) = (counted(document.files, "file", "files"), bytes(document.bytes));
     let mut text = match document.taken_in_by.as_deref().map(plain) {
         Some(vault) => {
-            format!("Refused {files} ({size}) that {vault} took into {name}: they are in the trash.\n")
+            format!("Refused {files} ({size}) that {vault} imported into {name}. They are in the trash.\n")
         }
         None => format!("Deleted {files} of {name} ({size}).\n"),
     };
     let time = about(Duration::from_secs(document.quarantine_seconds));
     text.push_str(&match document.frees_bytes {
-        0 => "Nothing is erased yet. Other photos share its space, so that is freed later.\n".to_owned(),
+        0 => "Nothing is erased yet. The space is shared with other photos, so it is freed later.\n".to_owned(),
         freed => format!(
-            "Nothing is erased yet: that happens after {time}, and frees {} on all drives.\n",
+            "Nothing is erased yet. That happens after {time}, and frees {} on all drives.\n",
             bytes(freed)
         ),
     });
     let shoot = document.shoot.as_deref().map_or_else(|| "SHOOT".to_owned(), last_word);
     text.push_str(&format!(
-        "To take back all deleted files of this shoot until then: safelight undelete {shoot}\n"
+        "To restore all deleted files of this shoot until then: safelight undelete {shoot}\n"
     ));
     if document.braked {
         text.push_str(BRAKED);
@@ -91,7 +91,7 @@ pub(super) fn undeleted(document: &UndeletionDoc) -> String {
     let mut text = format!("{files} back in {name} ({}).\n", bytes(document.bytes));
     if document.gone_files > 0 {
         let gone = number(document.gone_files);
-        text += &format!("{gone} more are erased for good: their time in the trash was over.\n");
+        text += &format!("{gone} more are erased for good, because their time in the trash had ended.\n");
     }
     text + "Next: safelight status\n"
 }
@@ -102,7 +102,7 @@ pub(super) fn page(document: &TrashDoc) -> String {
         false => table(&HEAD, document.trash.iter().map(row)),
     };
     if document.trash.iter().any(|line| line.stays.is_none()) {
-        text += "To take a shoot back until then: safelight undelete SHOOT\nOnly time in which Safelight runs counts.\n";
+        text += "To restore a shoot until then: safelight undelete SHOOT\nOnly time in which Safelight runs counts.\n";
     }
     if document.braked {
         text.push_str(BRAKED);

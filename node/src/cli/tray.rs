@@ -38,7 +38,7 @@ type Look = (Mark, &'static str);
 const STARTING: Look = (Mark::Unknown, "Starting");
 const NOT_SET_UP: Look = (Mark::Unknown, "Not set up yet");
 const NO_PHOTOS: Look = (Mark::Unknown, "No photos in the library yet");
-const PAUSED: Look = (Mark::Warning, "Paused: new photos stay on this computer");
+const PAUSED: Look = (Mark::Warning, "Paused: new photos are not copied off-site");
 const NOT_RUNNING: Look = (Mark::Bad, "Not running: nothing is being backed up");
 
 /// `tray`

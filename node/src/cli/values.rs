@@ -36,7 +36,7 @@ impl HostPort {
         addresses.sort();
         addresses.dedup();
         if addresses.is_empty() {
-            let message = format!("{} stands for no address", self.host);
+            let message = format!("{} does not resolve to an address", self.host);
             return Err(io::Error::new(io::ErrorKind::NotFound, message));
         }
         Ok(addresses)
@@ -94,7 +94,7 @@ pub fn host_port(text: &str) -> Result<HostPort, String> {
 
 /// `30d`, `24h`, `1s`, and what else humantime reads.
 pub fn duration(text: &str) -> Result<Duration, String> {
-    humantime::parse_duration(text).map_err(|e| format!("{e}; write a time such as 60s, 24h or 30d"))
+    humantime::parse_duration(text).map_err(|e| format!("{e}. Write a time such as 60s, 24h or 30d"))
 }
 
 /// A time, and how it is understood in a place where `usual` is the default.
@@ -105,8 +105,8 @@ pub fn explained_duration(text: &str, usual: Duration) -> Result<(Duration, Inte
 /// The life of an invite.
 pub fn expiry(text: &str) -> Result<Duration, String> {
     match duration(text)? {
-        time if time < Duration::from_secs(1) => Err("the code would end before anybody could use it".into()),
-        time if time > MAX_EXPIRY => Err("an invite holds for 24h at most".into()),
+        time if time < Duration::from_secs(1) => Err("the code would expire before anybody could use it".into()),
+        time if time > MAX_EXPIRY => Err("an invite can last up to 24h".into()),
         time => Ok(time),
     }
 }
@@ -120,14 +120,14 @@ pub fn name(text: &str) -> Result<String, String> {
 pub fn shoot(text: &str) -> Result<String, String> {
     let name = text.trim();
     match name.is_empty() || name.len() > MAX_NAME || name.chars().any(char::is_control) {
-        true => Err(format!("a name has 1 to {MAX_NAME} bytes and no control characters")),
+        true => Err(format!("a name must have 1 to {MAX_NAME} bytes and no control characters")),
         false => Ok(name.to_owned()),
     }
 }
 
 pub fn site(text: &str) -> Result<Site, String> {
     Site::new(text)
-        .ok_or_else(|| format!("the name of a place has 1 to {} bytes and no control characters", Site::MAX))
+        .ok_or_else(|| format!("the name of a place must have 1 to {} bytes and no control characters", Site::MAX))
 }
 
 pub fn role(text: &str) -> Result<Role, String> {
@@ -141,7 +141,7 @@ pub fn rule(text: &str) -> Result<Rule, String> {
 /// `2.0x` or `2`: a factor of at least one, as percent.
 pub fn spend_percent(text: &str) -> Result<u32, String> {
     const MOST: f64 = 12.0;
-    let wrong = || format!("'{text}' is no factor of storage; write 1.5x to {MOST}x");
+    let wrong = || format!("'{text}' is not a storage factor. Write 1.5x to {MOST}x");
     let factor: f64 = text.strip_suffix('x').unwrap_or(text).parse().map_err(|_| wrong())?;
     match (1.0..=MOST).contains(&factor) {
         true => Ok((factor * 100.0).round() as u32),

@@ -36,7 +36,7 @@ pub(super) fn page(document: &VerifyDoc) -> String {
     let bad = document.bad.len() as u64;
     let mut text = match (document.shards, bad) {
         (0, _) => "There was nothing to check here.\n".to_owned(),
-        (_, 0) => format!("Checked {read} on this computer's drives in {time}: every byte is right.\n"),
+        (_, 0) => format!("Checked {read} on this computer's drives in {time}: everything is intact.\n"),
         _ => format!("Checked {read} in {time}: {} DAMAGED or missing.\n", number(bad)),
     };
     for shard in document.bad.iter().take(MAX_TOLD) {
@@ -61,12 +61,13 @@ pub(super) fn page(document: &VerifyDoc) -> String {
     }
     text.push_str(match document.verdict {
         Verdict::Safe { .. } if !document.unverified.is_empty() => {
-            "Your photos count as safe, but that may rest on what was NOT checked.\nNext: safelight volumes\n"
+            "Your photos count as safe, but that may depend on drives that were NOT checked.\nNext: safelight \
+             volumes\n"
         }
         verdict => safety(verdict),
     });
     if bad > 0 {
-        text.push_str("If this happens again and again, the drive is about to fail: replace it.\n");
+        text.push_str("If this keeps happening, the drive is about to fail. Replace it.\n");
     }
     text
 }
@@ -76,10 +77,10 @@ pub(super) fn safety(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Safe { .. } => "All your photos are safe.\n",
         Verdict::CatchingUp => {
-            "All photos can be read, and repairs go on by themselves.\nNext: safelight status\n"
+            "All photos can be read, and repairs continue automatically.\nNext: safelight status\n"
         }
         Verdict::AtRisk => "Some photos are AT RISK.\nNext: safelight status\n",
-        Verdict::Lost => "Some photos are LOST as things are.\nNext: safelight status\n",
+        Verdict::Lost => "Some photos are LOST, unless a missing drive turns up.\nNext: safelight status\n",
     }
 }
 

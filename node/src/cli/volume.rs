@@ -74,7 +74,7 @@ fn ejected(document: &VolumeGoneDoc) -> String {
         Verdict::Safe { .. } => "Everything is safe while it is away.",
         Verdict::CatchingUp => "Some shoots are still being copied.\nNext: safelight status",
         Verdict::AtRisk => "Some shoots are AT RISK while it is away.\nNext: safelight status",
-        Verdict::Lost => "Some photos are on no other drive: keep it well, and bring it back.",
+        Verdict::Lost => "Some photos are not on any other drive. Keep this one safe, and plug it in again soon.",
     };
     let name = plain(&document.volume.title());
     format!("You can unmount and unplug {name} now.\n{verdict}\nPlug it in again whenever you like.\n")
@@ -84,13 +84,13 @@ fn lost(document: &VolumeGoneDoc) -> String {
     let verdict = match document.verdict {
         Verdict::Safe { .. } => "Everything is safe without it.",
         Verdict::CatchingUp => {
-            "What was on it is being copied again to other drives.\nNext: safelight status"
+            "Its backup is being rebuilt on your other drives.\nNext: safelight status"
         }
-        Verdict::AtRisk => "Not everything is protected at present.\nNext: safelight status",
-        Verdict::Lost => "Some photos are on no other known drive.\nNext: safelight status",
+        Verdict::AtRisk => "Some photos do not have enough backups now.\nNext: safelight status",
+        Verdict::Lost => "Some photos are not on any other known drive.\nNext: safelight status",
     };
     let name = plain(&document.volume.title());
     format!(
-        "{name} counts no longer.\n{verdict}\nIf it turns up after all, plug it in: what is on it counts again.\n"
+        "{name} no longer counts as a backup.\n{verdict}\nIf you find it, plug it in and it counts again.\n"
     )
 }

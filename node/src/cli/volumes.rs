@@ -22,12 +22,12 @@ pub(super) fn page(document: &VolumesDoc) -> String {
     let surplus: u64 = document.volumes.iter().filter_map(|volume| volume.surplus_bytes).sum();
     if surplus > 0 {
         let size = bytes(surplus);
-        text += &format!("{size} on this computer's drives are left over, and are freed in time.\n");
+        text += &format!("{size} on this computer's drives are no longer needed, and will be freed later.\n");
     }
     if document.volumes.iter().any(|volume| volume.state == VolumeState::Leaving) {
         text.push_str(
-            "\nA drive that is leaving is emptied first. Leave it plugged in until it says \"retired\".\n\
-             Next: safelight status --details\n",
+            "\nA drive that is being retired is emptied first. Leave it plugged in until it says \
+             \"retired\".\nNext: safelight status --details\n",
         );
     }
     if document.volumes.iter().any(|volume| volume.state == VolumeState::Retired) {

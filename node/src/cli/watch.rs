@@ -73,7 +73,7 @@ pub enum WatchVerb {
     },
     /// After an alarm about damaged photos: say that you meant the changes, so that they are taken in
     #[command(
-        after_help = "While `status` names settings or history that cannot be read, it goes on without those instead."
+        after_help = "If `status` reports unreadable settings or history, this command continues without those instead."
     )]
     Accept {
         /// The folder [default: all with an alarm]
@@ -97,12 +97,13 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
                 folder.as_deref().map(absolute).transpose()?.map(|path| path.as_path().display().to_string());
             global.ask(WatchAccept { folder, unreadable: false }, |done: &AcceptedDoc| match done.folders.is_empty() {
                 true if !done.unreadable.is_empty() => format!(
-                    "What could not be read is set aside, and Safelight goes on: {}.\nNo alarm about photos was answered by this.\n",
+                    "Safelight has set aside what it could not read, and continues: {}.\nThis did not clear any \
+                     alarm about photos.\n",
                     plain(&Vec::from_iter(done.unreadable.iter().map(Notice::as_str)).join("; "))
                 ),
-                true => "There is no alarm to answer.\n".into(),
+                true => "There is no alarm to clear.\n".into(),
                 false => {
-                    paths("Changes are taken in again, and the last good moment is kept, in", &done.folders)
+                    paths("Changes are backed up again, and the last good snapshot is kept, in", &done.folders)
                 }
             })
         }
@@ -112,7 +113,7 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
             let name = label(path.as_path());
             let shoot = shoot.map_or_else(|| values::shoot(&name), Ok);
             let shoot = shoot.map_err(|_| {
-                Failure::usage("say which shoot the files go to")
+                Failure::usage("name the shoot for these files")
                     .next("safelight watch add FOLDER --shoot NAME")
             })?;
             global.ask(
@@ -146,11 +147,11 @@ fn excluded(document: &ExcludedDoc) -> String {
     };
     let own: String = document.excluded.iter().map(line).collect();
     let heading = if own.is_empty() {
-        "You leave nothing out."
+        "You have not excluded anything."
     } else {
-        "Not backed up, by your choice. What the library has of it stays:"
+        "Excluded from the backup by you. Earlier backups of these are kept:"
     };
-    format!("{heading}\n{own}Left out in all folders:\n  {}\n", document.always.join("\n  "))
+    format!("{heading}\n{own}Excluded in all folders:\n  {}\n", document.always.join("\n  "))
 }
 
 fn left_out(document: &LeftOutDoc) -> String {
@@ -162,7 +163,7 @@ fn left_out(document: &LeftOutDoc) -> String {
         text += &format!("Accepted {accepted}. Import the card again to see whether it is safe to format.\n");
     }
     if document.files > 0 || document.accepted == 0 {
-        text += &format!("{files} left out: not backed up, and no longer a reason to warn you.\n");
+        text += &format!("{files} left out. They are not backed up, and Safelight no longer warns about them.\n");
     }
     text + &rest
 }
@@ -170,7 +171,7 @@ fn left_out(document: &LeftOutDoc) -> String {
 pub(super) fn page(document: &WatchDoc) -> String {
     let cards = document.cards.as_ref().map(|cards| {
         let shoot = cards.shoot.as_deref().map_or("a shoot named after the day".into(), plain);
-        format!("Memory cards are taken in when you plug them in. They go to {shoot}.\n")
+        format!("Memory cards are imported when you plug them in. They go to {shoot}.\n")
     });
     if document.folders.is_empty() {
         return cards.unwrap_or("Nothing is watched. Next: safelight watch add FOLDER --shoot NAME\n".into());

@@ -80,15 +80,15 @@ pub fn working(args: WorkingArgs, global: &GlobalArgs) -> Result<Shown, Failure>
     global.ask(Working { folder: args.folder, first }, if is_preview { preview } else { page })
 }
 
-const UNAVAILABLE: &str = "Deleted from the library, so they cannot come back";
+const UNAVAILABLE: &str = "Deleted from the library, so they cannot be restored";
 
 fn preview(working: &WorkingDoc) -> String {
     let Some(changes) = &working.changes else { return String::new() };
     let lists = [
         ("Would come back", &changes.added),
-        ("Would become as they were", &changes.replaced),
-        ("Would be taken out of the folder; the library keeps them", &changes.removed),
-        ("Would be set aside in the folder, since the library does not have them", &changes.set_aside),
+        ("Would be replaced by their earlier versions", &changes.replaced),
+        ("Would be removed from the folder, and stay in the library", &changes.removed),
+        ("Would be set aside in the folder, because the library does not have them", &changes.set_aside),
         (UNAVAILABLE, &changes.unavailable),
     ];
     match lists.map(|(heading, list)| paths(heading, list)).concat() {
@@ -106,7 +106,7 @@ fn went_back(changes: &ChangesDoc) -> String {
         "{heading}: {added} added, {replaced} replaced, {removed} taken out. The library keeps what was there.\n"
     );
     text.extend(changes.set_aside.first().map(|_| {
-        format!("Moved to {SET_ASIDE} in the folder, since the library does not have them: {aside}.\n")
+        format!("Moved to {SET_ASIDE} in the folder, because the library does not have them: {aside}.\n")
     }));
     text + &paths(UNAVAILABLE, &changes.unavailable)
 }
@@ -118,13 +118,14 @@ fn freed(freed: &FreedDoc, working: &WorkingDoc) -> String {
         String::new()
     };
     let (files, size) = (counted(freed.files, "file", "files"), bytes(freed.bytes));
-    let damaged = "Some files could not be rebuilt from their pieces. Keep them, and check your drives: safelight verify\n";
+    let damaged = "Some files could not be rebuilt from the backup. Keep them, and check your drives: safelight verify\n";
     paths("These stay", &freed.kept)
         + if freed.not_rebuilt > 0 { damaged } else { "" }
         + &match freed.dry_run {
             true => format!("That would remove {files} and free {size}. Nothing was changed.\n"),
             false => format!(
-                "Removed {files}, which frees {size}. The library keeps them.\nTo bring them back to where they were: safelight working restore SHOOT{folder}\n"
+                "Removed {files}, which frees {size}. The library keeps them.\nTo put them back: safelight \
+                 working restore SHOOT{folder}\n"
             ),
         }
 }
@@ -135,14 +136,14 @@ fn page(working: &WorkingDoc) -> String {
     text.extend(working.freed.iter().map(|done| freed(done, working)));
     text += &never_kept(&working.left_out);
     text +=
-        &paths("This drive cannot hold these names, so the files came back under others", &working.renamed);
+        &paths("This drive does not allow these names, so the files were renamed", &working.renamed);
     let files = counted(working.files, "file", "files");
     let (folder, size) = (plain(&working.folder), bytes(working.bytes));
     let kind = if working.is_watched { "watched" } else { "working" };
     text.extend(
         working.last_seen.map(|time| format!("Its drive is unplugged. As last seen on {}:\n", time.local())),
     );
-    text += &format!("The {kind} folder {folder} has {files} of the library ({size}).\n");
+    text += &format!("The {kind} folder {folder} has {files} that are in the library ({size}).\n");
     text.extend((working.tally.found > working.tally.known).then(|| format!("{}\n", working.tally)));
     text.extend((working.missing > 0).then(|| {
         missing_question(working.missing, working.is_watched.then_some(working.folder.as_ref())).to_string()

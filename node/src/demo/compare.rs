@@ -48,7 +48,7 @@ pub fn differences(
         };
         differences.push(format!("{} {difference}", path.display()));
     }
-    differences.extend(back.keys().map(|path| format!("{} was never there", path.display())));
+    differences.extend(back.keys().map(|path| format!("{} was not in the original", path.display())));
     if differences.len() > MAX_TOLD {
         let more = differences.len() - MAX_TOLD;
         differences.truncate(MAX_TOLD);

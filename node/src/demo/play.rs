@@ -48,10 +48,10 @@ pub fn play(stage: &mut Stage, script: &mut Script, given: Option<PathBuf>) -> R
 
     script.step("create the library at the studio, on two drives", || found(stage))?;
     for (site, media) in VAULTS {
-        script.step(&format!("let in another place: {site}"), || let_in(stage, site, media))?;
+        script.step(&format!("add another place: {site}"), || let_in(stage, site, media))?;
     }
-    let vaults = script.step("all three places see each other", || all_online(stage))?;
-    script.step("take the photos in at the studio", || {
+    let vaults = script.step("wait until all three places are connected", || all_online(stage))?;
+    script.step("import the photos at the studio", || {
         let args = words(["ingest".as_ref(), card.as_os_str(), "--shoot".as_ref(), SHOOT.as_ref()]);
         let document = stage.watch("studio", &args, long)?;
         match document["stored"].as_bool() {
@@ -59,11 +59,11 @@ pub fn play(stage: &mut Stage, script: &mut Script, given: Option<PathBuf>) -> R
             _ => Err(Failure::new("the studio did not store the photos")),
         }
     })?;
-    let shoot = script.step("wait until the loss of any place is survived", || until_safe(stage, long))?;
+    let shoot = script.step("wait until the shoot can survive the loss of any place", || until_safe(stage, long))?;
     if script.document.bytes > 0 {
         script.document.storage_factor = Some(shoot.stored_bytes as f64 / script.document.bytes as f64);
     }
-    script.step("destroy the studio: its computer, its home, both drives", || {
+    script.step("destroy the studio, with its computer and both drives", || {
         stage.destroy("studio", &["studio", "studio-ssd", "studio-hdd"])
     })?;
     let name = "recover on a new computer with the phrase, until the library is safe again";
@@ -76,7 +76,7 @@ pub fn play(stage: &mut Stage, script: &mut Script, given: Option<PathBuf>) -> R
 /// The photos, given or made up, and counted.
 fn photos(stage: &mut Stage, script: &mut Script, given: Option<PathBuf>) -> Result<PathBuf, Failure> {
     let name =
-        if given.is_some() { "look at the photos" } else { "make up a wedding, as a camera leaves it" };
+        if given.is_some() { "read the photos" } else { "generate a wedding's memory card" };
     let (card, files) = script.step(name, || {
         let card = match given {
             Some(card) => card,

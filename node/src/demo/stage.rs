@@ -94,8 +94,8 @@ impl Stage {
             Self::of(std::path::absolute(dir)?, std::env::current_exe()?, interrupt, quiet)
         };
         made().map_err(|error| {
-            Failure::new(format!("the demonstration has no room in {}: {error}", base.display()))
-                .next("name a folder that can be written to in SAFELIGHT_DEMO_DIR")
+            Failure::new(format!("the demonstration cannot write to {}: {error}", base.display()))
+                .next("choose a folder that can be written to in SAFELIGHT_DEMO_DIR")
         })
     }
 
@@ -119,13 +119,13 @@ impl Stage {
     /// Refuses when the drive has less free room than `bytes`.
     pub fn need_room(&self, bytes: u64) -> Result<(), Failure> {
         let free = Space::of(&self.dir)
-            .map_err(|error| Failure::new(format!("the free room cannot be told: {error}")))?;
+            .map_err(|error| Failure::new(format!("the free space cannot be measured: {error}")))?;
         if free.free >= bytes {
             return Ok(());
         }
         let (need, free) = (bytes as f64 / 1e9, free.free as f64 / 1e9);
         Err(Failure::new(format!("the demonstration needs {need:.1} GB and {free:.1} GB are free"))
-            .next("name a folder on a larger drive in SAFELIGHT_DEMO_DIR"))
+            .next("choose a folder on a larger drive in SAFELIGHT_DEMO_DIR"))
     }
 
     /// Starts `run` on a home. It runs until it is destroyed or the stage is cleared.
@@ -233,7 +233,7 @@ impl Stage {
             _ => Ok(()),
         };
         stopped.and(removed).map_err(|error| {
-            Failure::new(format!("{} cannot be cleared away: {error}", self.dir.display()))
+            Failure::new(format!("{} cannot be deleted: {error}", self.dir.display()))
                 .next("delete it by hand")
         })
     }

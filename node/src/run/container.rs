@@ -32,7 +32,7 @@ pub async fn home(dir: &Path, patience: Duration) -> Result<Option<Home>, Failur
     let mut signals = StopSignals::new().map_err(refused)?;
     if let Some(zone) = unknown_zone() {
         tell(&format!(
-            "TZ={} is no time zone, so hours of the day are those of UTC here. Write one such as Europe/Berlin.",
+            "TZ={} is not a time zone, so this container uses UTC. Write one such as Europe/Berlin.",
             zone.display()
         ));
     }
@@ -56,8 +56,8 @@ pub async fn home(dir: &Path, patience: Duration) -> Result<Option<Home>, Failur
         if told != text {
             tell(&text);
             tell(&format!(
-                "This container waits; it changes nothing meanwhile. It joins by its variables {CODE}, {NAME}, {PLACE} and {DRIVE}: \
-                 change them in its settings, and start it again."
+                "This container is waiting, and changes nothing. To join a library, set its variables {CODE}, \
+                 {NAME}, {PLACE} and {DRIVE}, and start it again."
             ));
             told = text;
         }
@@ -127,10 +127,10 @@ fn unknown_zone() -> Option<OsString> {
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 enum ContainerError {
-    #[error("this container belongs to no library yet, and its settings do not say: {variables}")]
+    #[error("this container does not belong to a library yet, and these settings are missing: {variables}")]
     Missing { variables: String },
     #[error(
-        "{PLACE}: '{place}' cannot be the name of a place: it has 1 to 64 bytes, and no control characters"
+        "{PLACE}: '{place}' cannot be the name of a place. It must have 1 to 64 bytes and no control characters"
     )]
     NotAPlace { place: String },
 }
@@ -139,7 +139,7 @@ impl Explain for ContainerError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::Missing { .. } => notice!(
-                "a code for {} is made on a studio computer by `{}`; the other three are of your choice, such as \
+                "create the code for {} on a studio computer with `{}`. Choose the other three yourself, such as \
                  {}=nas, {}=friend, {}=/volumes/drive",
                 public(&CODE),
                 Step::Invite.there(),

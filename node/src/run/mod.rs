@@ -95,7 +95,7 @@ pub async fn serve_until(
     {
         // A container that ends is started again, and would disturb the other computer each time.
         tell(&failure.told());
-        tell("Until you have decided, this container stays up and does nothing. Stop it as always.");
+        tell("This container stays up and does nothing until you fix that. You can stop it as usual.");
         signals.next().await;
     }
     ended.map(|()| Outcome::done(serde_json::json!({})))
@@ -105,7 +105,7 @@ pub async fn serve_until(
 pub fn in_words(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Safe { .. } => "All photos are safe",
-        Verdict::CatchingUp => "Not all photos are safe yet: copying goes on",
+        Verdict::CatchingUp => "Backing up: not all photos are safe yet",
         Verdict::AtRisk => "Some photos are at risk: see safelight status",
         Verdict::Lost => "Some photos are lost: see safelight status",
     }
@@ -122,17 +122,18 @@ fn reason(end: End, is_studio: bool) -> Failure {
         End::GivesWay(why) => why,
     };
     let strange = match is_studio {
-        true => notice!("`{}` gives this one a new key and shuts the other out", Step::RekeyWithPhrase),
+        true => notice!("`{}` gives this computer a new key and locks the other one out", Step::RekeyWithPhrase),
         false => {
             notice!(
-                "have a studio shut both out with `{}`, and join again from here with a new data folder",
+                "remove both on a studio with `{}`, and join again from here with a new data folder",
                 Step::Remove.there()
             )
         }
     };
     let remedy = notice!(
-        "keep only one of the two. If it is to be this one, stop the other and start this one again. If you do not know the other, \
-         {}. If this is to be one more computer, give it a data folder of its own: `{}` there, `{}` here",
+        "keep only one of the two. To keep this one, stop the other and start this one again. If you do not know \
+         the other, {}. To use this as an additional computer, give it its own data folder: `{}` there, `{}` \
+         here",
         public(&strange),
         Step::Invite.there(),
         Step::Join
@@ -163,9 +164,9 @@ enum RunError {
     KeyMissing { reason: String },
     #[error("{reason}")]
     Start { reason: String },
-    #[error("Safelight stopped: {reason}. What was stored stays stored")]
+    #[error("Safelight stopped: {reason}. Stored photos are not affected")]
     Stopped { reason: String },
-    #[error("{why}. No photos are lost by that")]
+    #[error("{why}. No photos are lost")]
     Elsewhere { why: String, remedy: Notice },
 }
 
@@ -175,7 +176,8 @@ impl Explain for RunError {
             Self::Api { .. } => "choose another with --dashboard 127.0.0.1:PORT".into(),
             Self::Listen { .. } => "choose another with --listen HOST:PORT".into(),
             Self::KeyMissing { .. } => notice!(
-                "bring that file back from a backup, or from the computer that this data folder comes from. If it is gone for good, a studio gets a new key: {}. A vault is set up anew, with its old drives: {}",
+                "restore that file from a backup, or from the computer that this data folder came from. If it is \
+                 lost, give a studio a new key: {}. Set a vault up again with its old drives: {}",
                 Step::RekeyWithPhrase,
                 Step::Join
             ),

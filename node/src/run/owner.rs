@@ -69,9 +69,9 @@ fn number(name: &'static str) -> Result<Option<u32>, Failure> {
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 enum OwnerError {
-    #[error("{name}={value} is no number of a user or group; nothing was changed")]
+    #[error("{name}={value} is not a user or group number; nothing was changed")]
     NotANumber { name: String, value: String },
-    #[error("this container cannot go on as user {user}: {reason}. Your photos are untouched")]
+    #[error("this container cannot run as user {user}: {reason}. Your photos are not affected")]
     Refused { user: u32, reason: String },
 }
 

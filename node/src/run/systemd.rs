@@ -50,7 +50,7 @@ pub async fn keep_told(app: Arc<App>, api: PathBuf) {
 /// Tells that the node is stopping.
 pub async fn stopping() {
     if let Some(socket) = socket() {
-        tell(&socket, "STOPPING=1\nSTATUS=Stopping; what is under way goes on after the next start".into())
+        tell(&socket, "STOPPING=1\nSTATUS=Stopping; unfinished work continues after the next start".into())
             .await;
     }
 }

@@ -261,7 +261,7 @@ fn file_error(path: &Path, error: &io::Error) -> ServiceError {
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum ServiceError {
     #[error(
-        "no systemd answers on this computer that could start Safelight by itself: {reason}. Nothing was changed"
+        "systemd is not available, so Safelight cannot start automatically: {reason}. Nothing was changed"
     )]
     NoSystemd { reason: String },
     #[error("only root can change services of the whole computer; nothing was changed")]
@@ -270,25 +270,25 @@ pub enum ServiceError {
         "the service of the whole computer keeps its data in {MACHINE_HOME}, not in {home}; nothing was changed"
     )]
     HomeElsewhere { home: String },
-    #[error("Safelight runs already, started by hand; nothing was changed")]
+    #[error("Safelight is already running, started by hand; nothing was changed")]
     RunsByHand,
-    #[error("this user has no home folder for the service's description; nothing was changed")]
+    #[error("this user has no home folder for the service file; nothing was changed")]
     NoHomeFolder,
-    #[error("a service cannot name {path}: it has characters that systemd does not take")]
+    #[error("a service cannot use {path}, because systemd does not allow some of its characters")]
     NotForUnits { path: String },
     #[error("the user {USER} cannot be made: {reason}")]
     NoUser { reason: String },
     #[error("{path} cannot be changed: {reason}")]
     File { path: String, reason: String },
-    #[error("systemd refused `{command}`: {reason}. Your photos are untouched")]
+    #[error("systemd refused `{command}`: {reason}. Your photos are not affected")]
     Refused { command: String, reason: String, scope: Scope },
     #[error(
-        "on this system Safelight starts when you log in, not with the whole computer; nothing was changed"
+        "on this system, Safelight can start only when you log in; nothing was changed"
     )]
     OnlyAtLogin,
-    #[error("Safelight's start at login cannot be changed: {reason}. Your photos are untouched")]
+    #[error("Safelight's start at login cannot be changed: {reason}. Your photos are not affected")]
     LoginItem { reason: String },
-    #[error("Safelight was asked to stop, and still runs. Your photos are untouched")]
+    #[error("Safelight was asked to stop, but is still running. Your photos are not affected")]
     StillRuns,
 }
 
@@ -297,8 +297,8 @@ impl Explain for ServiceError {
         Some(match self {
             Self::NoSystemd { .. } => {
                 notice!(
-                    "start it with `{}`, and have this system's own means do so at every start. If it \
-                                       has systemd, log in as yourself, not by su, and try again",
+                    "start it with `{}`, and add that command to this system's startup. If the system has \
+                     systemd, log in directly instead of using su, and try again",
                     Step::Run
                 )
             }
@@ -313,7 +313,7 @@ impl Explain for ServiceError {
                 "install it for the whole computer: sudo safelight service install --machine".into()
             }
             Self::NotForUnits { .. } => "move it to a folder with a plain name".into(),
-            Self::NoUser { .. } => format!("make a system user of the name {USER}, then try again").into(),
+            Self::NoUser { .. } => format!("create a system user called {USER}, then try again").into(),
             Self::File { .. } => "check that you may write there, then try again".into(),
             Self::Refused { scope: Scope::Session, .. } => {
                 "see why: journalctl --user --unit safelight".into()

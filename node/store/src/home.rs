@@ -76,7 +76,7 @@ pub enum HomeError {
         dir: PathBuf,
     },
     /// A node was made here before.
-    #[error("{} belongs to a library already", .dir.display())]
+    #[error("{} already belongs to a library", .dir.display())]
     HomeTaken {
         /// The home.
         #[serde(serialize_with = "as_display_path")]
@@ -113,7 +113,7 @@ impl Explain for HomeError {
                 in_home(dir, "join")
             ),
             Self::HomeNotOurs { .. } => {
-                notice!("name another folder with {}", terminal("--home", "the option under Details"))
+                notice!("choose another folder with {}", terminal("--home", "the option under Details"))
             }
             Self::HomeTaken { dir } => start_it(dir),
             Self::HomeInUse { dir, .. } => notice!("ask it with: {}", in_home(dir, "status")),

@@ -15,17 +15,17 @@ pub enum WebError {
     NotSignedIn,
     #[error("the name or the password is wrong")]
     WrongSignIn,
-    #[error("this code is wrong, used or too old")]
+    #[error("this code is wrong, already used or expired")]
     WrongEntryCode,
-    #[error("there were too many wrong tries")]
+    #[error("there were too many failed attempts")]
     TooManyTries,
-    #[error("this form is too old, or comes from another site. Nothing was changed")]
+    #[error("this form has expired, or comes from another site. Nothing was changed")]
     StaleForm,
     #[error("only an {role} may do this. Nothing was changed")]
     NotAllowed { role: &'static str },
-    #[error("there is no such page")]
+    #[error("this page does not exist")]
     NoSuchPage,
-    #[error("Safelight does not remember this job, as after a restart. What is stored stays stored")]
+    #[error("Safelight no longer has this task, probably because it restarted. Stored photos are not affected")]
     NoSuchJob,
     #[error("please check the {field}: {reason}. Nothing was changed")]
     WrongField { field: String, reason: String },
@@ -37,13 +37,13 @@ impl Explain for WebError {
             Self::NotSignedIn => "sign in with your name and password".into(),
             Self::WrongSignIn => "try again, or ask the owner for a new password".into(),
             Self::WrongEntryCode => {
-                notice!("`{}` makes a new one; a container has it in its log", Step::Open)
+                notice!("get a new code with `{}`. A container shows the code in its log", Step::Open)
             }
             Self::TooManyTries => "wait a minute, then try again".into(),
-            Self::StaleForm => "load the page again".into(),
+            Self::StaleForm => "reload the page".into(),
             Self::NotAllowed { .. } => "ask the owner of this library".into(),
             Self::NoSuchJob => {
-                "if it had not ended, start it again. Nothing is stored or restored twice".into()
+                "if it had not finished, start it again. Nothing is stored or restored twice".into()
             }
             Self::NoSuchPage | Self::WrongField { .. } => return None,
         })

@@ -112,7 +112,7 @@ impl Fields {
                 if cfg!(windows) {
                     r"it has to begin with a drive, such as E:\"
                 } else {
-                    "it has to begin with / or ~/"
+                    "it must begin with / or ~/"
                 },
             ))
         }
@@ -166,7 +166,7 @@ fn unreadable(error: &(impl Display + Any)) -> String {
     match (error as &dyn Any).downcast_ref().map(ParseIntError::kind) {
         Some(IntErrorKind::PosOverflow) => "this number is too large".to_owned(),
         Some(IntErrorKind::Zero) => "write a number above 0".to_owned(),
-        Some(_) => "write a whole number, in digits alone".to_owned(),
+        Some(_) => "write a whole number, using digits only".to_owned(),
         None => error.to_string(),
     }
 }

@@ -127,7 +127,7 @@ impl Form<'_> {
     }
 
     pub fn phrase(&self, typed: &str) -> Markup {
-        let hint = "In their order, with spaces between them. They are not stored.";
+        let hint = "Enter them in order, separated by spaces. They are not stored.";
         self.input("Your 24 words", "phrase").rows(4).value(typed).hint(hint).render()
     }
 

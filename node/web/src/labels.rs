@@ -16,11 +16,11 @@ const LABELS: &[(&str, &str, &str)] = &[
     (
         "limit.yield",
         "Leave room for calls",
-        "Photos on their way slow down while something else uses the connection.",
+        "Uploads slow down while something else uses the connection.",
     ),
     ("pause", "Pause copying", "Restores and photos in danger do not wait."),
-    ("send.first", "Send this shoot first", "The name of a shoot that goes before all others, or none."),
-    ("edits.gather", "Collect small edits for", "They then go to other places together."),
+    ("send.first", "Send this shoot first", "The name of a shoot to upload before all others, or none."),
+    ("edits.gather", "Collect small edits for", "They are then uploaded together."),
     (
         "working.folder",
         "Working folder",
@@ -28,41 +28,41 @@ const LABELS: &[(&str, &str, &str)] = &[
     ),
     (
         "keep.local",
-        "Keep recent shoots at hand",
+        "Keep recent shoots on this computer",
         "Shoots taken within this time are fetched into the working folder.",
     ),
     (
         "quarantine",
         "Keep deleted photos for",
-        "They can be taken back so long. Only time in which Safelight runs counts.",
+        "You can restore them from the trash for this long. Only time in which Safelight runs counts.",
     ),
     (
         "brake",
         "Ask before erasing more than",
         "A share of the library deleted within a day, such as 5%. With 0% it never asks.",
     ),
-    ("notify.at-risk", "Alert when a shoot is at risk for", "Shorter trouble sends no alert."),
-    ("notify.silent", "Alert when a place or drive is away for", "Shorter silence sends no alert."),
+    ("notify.at-risk", "Alert when a shoot is at risk for", "Shorter problems do not send an alert."),
+    ("notify.silent", "Alert when a place or drive is offline for", "Shorter outages do not send an alert."),
     ("notify.repeat", "Repeat an alert after", "Further reminders come less and less often."),
-    ("grace.node", "Wait for an absent computer", "After that, its photos are copied again elsewhere."),
-    ("grace.site", "Wait for an absent place", "The same, for a place where no computer answers."),
+    ("grace.node", "Wait for an offline computer", "After that, its backup is rebuilt elsewhere."),
+    ("grace.site", "Wait for an offline place", "This applies when all computers at a place are offline."),
     ("scrub.period", "Check this computer's drives every", "Everything on them is read and checked."),
-    ("audit.period", "Check your other places every", "They have to prove that they still have your photos."),
+    ("audit.period", "Check your other places every", "They must prove that they still have your photos."),
     (
         "drill.period",
-        "Rehearse a loss every",
-        "A studio rehearses the loss of each place with some of the files.",
+        "Test a restore every",
+        "Safelight restores a sample of files without each place in turn.",
     ),
     (
         "phrase.period",
         "Ask for the recovery words every",
-        "A studio asks for three of your 24 words, to see that you still have them.",
+        "Safelight asks for three of your 24 words, to check that you still have them.",
     ),
     ("volume.age", "Suggest replacing a drive after", "Old drives fail more often."),
     (
         "limit.inbox",
         "Room for photos added at a friend's",
-        "On each drive, until a studio accepts them: a size such as 300GB, quarter, or none.",
+        "The limit on each drive until you accept them: a size such as 300GB, quarter, or none.",
     ),
     (
         "keyring",
@@ -77,9 +77,9 @@ const LABELS: &[(&str, &str, &str)] = &[
     (
         "web.listen",
         "Address for phones and other computers",
-        "Where they reach these pages, such as 0.0.0.0:3212, or none.",
+        "The address at which they open these pages, such as 0.0.0.0:3212, or none.",
     ),
-    ("web.name", "Domain name", "What browsers call this computer, such as photos.example.org, or none."),
+    ("web.name", "Domain name", "The name that browsers use for this computer, such as photos.example.org, or none."),
     (
         "web.proxy",
         "Reverse proxy in front of this computer",
@@ -92,12 +92,12 @@ const LABELS: &[(&str, &str, &str)] = &[
         "Your own certificate",
         "The path of a PEM file with the domain's certificate and its chain, or none.",
     ),
-    ("web.key", "Key of your own certificate", "The path of its file, if it has one of its own, or none."),
+    ("web.key", "Key of your own certificate", "The path of the key file, if it is separate, or none."),
     ("web.gateway", "This studio's gateway", "The computer through which clients anywhere open your links."),
     (
         "gateway.listen",
         "Where this gateway listens",
-        "It takes clients' connections there, such as 0.0.0.0:443, or none.",
+        "The address on which it accepts clients, such as 0.0.0.0:443, or none.",
     ),
     (
         "gateway.address",
@@ -106,8 +106,8 @@ const LABELS: &[(&str, &str, &str)] = &[
     ),
     (
         "gateway.room",
-        "Room for deliveries left here",
-        "How much studios may leave at this gateway for their clients, such as 20GB, or off.",
+        "Space for deliveries stored here",
+        "How much studios may store on this gateway for their clients, such as 20GB, or off.",
     ),
 ];
 

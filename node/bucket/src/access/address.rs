@@ -102,13 +102,13 @@ impl FromStr for Address {
         let text = text.trim().replace(safelight_core::shown::is_unseen, "");
         let whole = if text.contains("://") { text } else { format!("https://{text}") };
         let url = Url::parse(&whole).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-        let url = url.ok_or(refuse("it has the form https://HOST/BUCKET"))?;
+        let url = url.ok_or(refuse("it must have the form https://HOST/BUCKET"))?;
         if !url.username().is_empty()
             || url.password().is_some()
             || url.query().is_some()
             || url.fragment().is_some()
         {
-            return Err(refuse("keys and options do not belong in it"));
+            return Err(refuse("it must not contain keys or options"));
         }
         let mut names: Vec<&str> = url.path().split('/').filter(|name| !name.is_empty()).collect();
         let mut endpoint = url.clone();
@@ -124,7 +124,7 @@ impl FromStr for Address {
                 && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte))
         };
         if !names.iter().all(is_plain) {
-            return Err(refuse("names in it have only letters, digits, dots, hyphens and underscores"));
+            return Err(refuse("its names may have only letters, digits, dots, hyphens and underscores"));
         }
         let prefix = folders.iter().flat_map(|folder| [folder, "/"]).collect();
         let address = Self { endpoint, bucket: (*bucket).to_owned(), prefix };

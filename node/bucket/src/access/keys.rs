@@ -37,7 +37,7 @@ impl Keys {
         match () {
             () if id.is_empty() || secret.is_empty() => refuse("the key id or the secret is missing"),
             () if !is_key(id) || !is_key(secret) => {
-                refuse("each is one word of plain letters, digits and signs")
+                refuse("each must be one word of ASCII letters, digits and symbols")
             }
             () => Ok(Self { id: id.to_owned(), secret: secret.to_owned() }),
         }
@@ -98,7 +98,7 @@ impl FromStr for Keys {
         let lines: Vec<&str> = text.split(breaks).map(trim).filter(|line| !line.is_empty()).collect();
         Self::from_table(text).or_else(|| Self::from_labels(&lines)).unwrap_or_else(|| match lines[..] {
             [id, secret] => Self::new(id, secret),
-            _ => refuse("there are not two lines"),
+            _ => refuse("the file must have two lines"),
         })
     }
 }

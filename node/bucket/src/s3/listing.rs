@@ -120,7 +120,7 @@ impl Client {
         while items.len() <= MAX_OBJECTS && asked.len() < MAX_PAGES {
             if !asked.insert(request.query.clone()) {
                 return Err(BucketError::ProviderBusy {
-                    said: "its list of files goes round in circles".into(),
+                    said: "its list of files repeats endlessly".into(),
                 });
             }
             let text = self.call(&request).await?.text;

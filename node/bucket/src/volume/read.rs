@@ -189,7 +189,7 @@ impl Bucket {
     async fn remake_tree(&self, hash: Hash, shard: &Version) -> Result<Tree> {
         // A server that garbles everything would else have the whole library downloaded.
         if !self.is_unchanged().await? {
-            return Err(BucketError::interrupted("the bucket has changed, and is looked at first"));
+            return Err(BucketError::interrupted("the bucket has changed, and is being checked first"));
         }
         let mut download = self.client.download(&Name::Shard(hash).to_string(), &shard.id, 0..shard.bytes);
         let (mut stored, mut block) = (Vec::new(), Vec::new());

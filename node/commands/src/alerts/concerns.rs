@@ -169,12 +169,12 @@ impl Picture<'_> {
             Kind::RecordsUnreadable => match warnings::unreadable(&self.status.unreadable) {
                 Some(warning) => (String::new(), sentence(&warning)),
                 None => {
-                    (String::new(), format!("Settings and history are in order again. {}", self.photos()))
+                    (String::new(), format!("Safelight can read its settings and history again. {}", self.photos()))
                 }
             },
             Kind::CertificateFailing => match &self.status.certificate_trouble {
                 Some(trouble) => (String::new(), sentence(trouble)),
-                None => (String::new(), "The certificate for your clients is in order again.".into()),
+                None => (String::new(), "The certificate for your client links works again.".into()),
             },
             Kind::HostGaveNotice => {
                 let notices = self.status.notices_given.iter().map(|notice| sentence(notice) + " ");
@@ -183,7 +183,7 @@ impl Picture<'_> {
             Kind::LibraryAtRisk => match self.other_risk() {
                 Some(concern) => (
                     String::new(),
-                    format!("Your library is at risk: {}. See what to do: {}", concern.summary, Step::Status),
+                    format!("Your library is at risk: {}. To see what to do: {}", concern.summary, Step::Status),
                 ),
                 None => (String::new(), format!("The problem is solved. {}", self.photos())),
             },
@@ -202,7 +202,7 @@ impl Picture<'_> {
         let name = plain(shoot.name.as_deref().unwrap_or("A shoot"));
         let text = match (due.phase, shoot.verdict) {
             (Phase::Over, Verdict::Safe { .. }) => format!("{name} is safe again."),
-            (Phase::Over, _) => format!("{name} is out of danger; the last pieces are being copied."),
+            (Phase::Over, _) => format!("{name} is no longer at risk. Its backup is being completed."),
             (_, verdict) => {
                 let what = if verdict == Verdict::Lost { "has lost photos" } else { "is at risk" };
                 let reason = shoot.reason.as_deref().map_or_else(String::new, sentence);
@@ -214,7 +214,7 @@ impl Picture<'_> {
                 let next = shoot
                     .remedy
                     .clone()
-                    .unwrap_or_else(|| format!("See what to do: {}", Step::Status).into());
+                    .unwrap_or_else(|| format!("To see what to do: {}", Step::Status).into());
                 format!("{name} {what}. {reason}{now} {}", sentence(&next))
             }
         };
@@ -225,11 +225,11 @@ impl Picture<'_> {
         let shown = self.status.nodes.iter().find(|node| node.site.to_lowercase() == due.id.about);
         let place = plain(shown.map_or(due.id.about.as_str(), |node| &node.site));
         let text = match (due.phase, self.answers(&due.id.about)) {
-            (Phase::Over, true) => format!("{place} answers again. {}", self.photos()),
-            (Phase::Over, false) => format!("Nobody waits for {place} any more. {}", self.photos()),
+            (Phase::Over, true) => format!("{place} is online again. {}", self.photos()),
+            (Phase::Over, false) => format!("Safelight no longer waits for {place}. {}", self.photos()),
             _ => format!(
-                "No computer at {place} has answered since {}. {} See whether it is on and has internet; if it is \
-                 gone for good: {}",
+                "No computer at {place} has been online since {}. {} Check that it is on and connected to the \
+                 internet. If it is gone for good: {}",
                 moment(&rfc3339(due.since)),
                 self.photos(),
                 Step::LostSite { site: place.clone() }
@@ -253,7 +253,7 @@ impl Picture<'_> {
         let (photos, years) = (self.photos(), age(drive.age_days.unwrap_or_default()));
         let text = match (due.id.kind, due.phase == Phase::Over) {
             (Kind::DriveFailing, false) => format!(
-                "{name} cannot be read or found. {photos} Check its cable and power; if it will not come back: {}",
+                "{name} cannot be read or found. {photos} Check its cable and power. If it is gone for good: {}",
                 Step::LostVolume { id: id.clone() }
             ),
             (Kind::DriveFailing, true) => format!("{name} works again. {photos}"),
@@ -263,11 +263,11 @@ impl Picture<'_> {
             ),
             (Kind::DriveFull, true) => format!("{name} has room again. {photos}"),
             (_, false) => format!(
-                "{name} is {years} old, and old drives fail more often. {photos} Add a new one, then let this one \
-                 go: {}",
+                "{name} is {years} old, and old drives fail more often. {photos} Add a new drive, then retire \
+                 this one: {}",
                 Step::ReplaceVolume { id: id.clone() }
             ),
-            (_, true) => format!("{name} need not be replaced any more. {photos}"),
+            (_, true) => format!("{name} no longer needs replacing. {photos}"),
         };
         (id, text)
     }
@@ -279,18 +279,18 @@ impl Picture<'_> {
         let text = match (due.phase, drill) {
             (Phase::Over, Some(_)) => {
                 format!(
-                    "The rehearsed loss of {place} went well: all the photos tested came back. {}",
+                    "The restore test without {place} passed: every tested photo was restored. {}",
                     self.photos()
                 )
             }
             (Phase::Over, None) => {
-                format!("The loss of {place} is not rehearsed any more. {}", self.photos())
+                format!("Safelight no longer tests restores without {place}. {}", self.photos())
             }
             (_, drill) => {
                 let wrong = drill.map_or(0, |drill| drill.failed);
                 format!(
-                    "The rehearsed loss of {place} failed: {} not right. {} What is damaged is repaired by itself. To \
-                     see which, and whether it works now: {again}",
+                    "The restore test without {place} failed: {} damaged or missing. {} Safelight repairs the \
+                     damage automatically. To test again: {again}",
                     counted(wrong, "file or piece was", "files or pieces were"),
                     self.photos()
                 )
@@ -301,14 +301,14 @@ impl Picture<'_> {
 
     fn of_card(&self, due: &Due) -> (String, String) {
         let Some(card) = self.cards.iter().find(|card| card.number.to_string() == due.id.about) else {
-            return (String::new(), "A card may be formatted.".to_owned());
+            return (String::new(), "You can format a card now.".to_owned());
         };
         let ids: Vec<String> = card.shoot_ids().iter().map(ToString::to_string).collect();
         let shoot = self.status.shoots.iter().find(|shoot| ids.contains(&shoot.id));
         let name = shoot.and_then(|shoot| shoot.name.as_deref()).map(plain);
         let into = name.as_ref().map_or_else(String::new, |name| format!(" into {name}"));
         let text = format!(
-            "The card that you took in at {}{into} ({}) is SAFE TO FORMAT: all its photos are protected as you want.",
+            "The card that you imported at {}{into} ({}) is SAFE TO FORMAT. All of its photos are backed up.",
             moment(&rfc3339(card.taken_in)),
             counted(card.files, "file", "files")
         );
@@ -318,7 +318,7 @@ impl Picture<'_> {
     fn of_backlog(&self) -> String {
         let backlog = &self.status.not_backed_up;
         let Some(first) = backlog.named.first() else {
-            return format!("No files wait to be backed up any more. {}", self.photos());
+            return format!("All waiting files are backed up now. {}", self.photos());
         };
         format!(
             "{} not backed up. {}: {} Keep the originals. To see all of them: {}",
@@ -337,10 +337,10 @@ impl Picture<'_> {
                 "No photo is lost, but some files are not backed up."
             }
             Verdict::Safe { .. } => "All photos are safe.",
-            Verdict::CatchingUp => "No photo is lost; what is missing is being copied again.",
+            Verdict::CatchingUp => "No photo is lost, and Safelight is completing the backup.",
             Verdict::AtRisk if unreadable => "No photo is lost, but some cannot be read right now.",
-            Verdict::AtRisk => "No photo is lost, but some are less protected than you want.",
-            Verdict::Lost => "Some photos are on no known drive.",
+            Verdict::AtRisk => "No photo is lost, but some do not have enough backups.",
+            Verdict::Lost => "Some photos are not on any known drive.",
         }
     }
 }
@@ -350,13 +350,13 @@ fn of_bucket(bucket: &BucketDoc, due: &Due) -> String {
     match (due.id.kind, due.phase, bucket.trouble()) {
         (Kind::DriveFull, Phase::Over, _) => format!("The bucket {name} has room again."),
         (Kind::DriveFull, ..) => format!(
-            "The bucket {name} has reached its capacity; `{}` allows more.",
+            "The bucket {name} has reached its storage limit. To raise the limit: {}",
             Step::GrowBucket { bucket: name.clone() }
         ),
         (_, Phase::Over, _) => format!("The bucket {name} works again."),
         (.., Some(trouble)) => sentence(&trouble),
         (.., None) => {
-            format!("The bucket {name} cannot show some of its photos; `{}` says more.", Step::CheckBucket)
+            format!("Some photos in the bucket {name} failed a check. To see the details: {}", Step::CheckBucket)
         }
     }
 }
@@ -364,12 +364,13 @@ fn of_bucket(bucket: &BucketDoc, due: &Due) -> String {
 fn of_phrase(phase: Phase) -> String {
     match phase {
         Phase::Over => {
-            "You have checked your 24 words. Keep the sheet in another building than the studio.".into()
+            "You have checked your 24 words. Keep the sheet in a different building from your studio.".into()
         }
         _ => {
             format!(
-                "Do you still have the sheet with your 24 words? Your photos are safe, but after a fire only these words \
-             bring them back. Take the sheet and type: {}. Keep it in another building than the studio.",
+                "Do you still have the sheet with your 24 words? Your photos are safe, but after a fire you \
+                 cannot recover them without it. To check your sheet: {}. Keep it in a different building from \
+                 your studio.",
                 Step::CheckPhrase
             )
         }

@@ -44,14 +44,14 @@ impl Message {
         let title = match lines.as_slice() {
             [one] => title(one).to_owned(),
             several if several.iter().all(|line| line.phase == Phase::Over) => {
-                format!("{} things are in order again", several.len())
+                format!("{} problems are solved", several.len())
             }
-            several => format!("{} things to know", several.len()),
+            several => format!("{} updates on your backup", several.len()),
         };
         let mut text: Vec<String> = lines.iter().take(MAX_NAMED).map(|line| line.text.clone()).collect();
         let unnamed = lines.len().saturating_sub(MAX_NAMED) as u64 + more;
         if unnamed > 0 {
-            text.push(format!("And {unnamed} more: `{}` lists them.", Step::Status));
+            text.push(format!("There are {unnamed} more. To see them: {}", Step::Status));
         }
         let urgent = lines.iter().any(|line| line.phase != Phase::Over && line.event.is_urgent());
         Self {
@@ -72,7 +72,7 @@ impl Message {
             id: format!("{number:016x}"),
             at: rfc3339(now),
             title: "Safelight: this is a test".to_owned(),
-            text: format!("Messages from {from} arrive here. There is nothing to do."),
+            text: format!("Alerts from {from} reach you here. You do not need to do anything."),
             from,
             urgent: false,
             events: Vec::new(),
@@ -88,32 +88,32 @@ impl Message {
 fn title(line: &Line) -> &'static str {
     match (line.event, line.phase == Phase::Over) {
         (Kind::ShootAtRisk, false) => "a shoot is at risk",
-        (Kind::ShootAtRisk, true) => "a shoot is out of danger",
+        (Kind::ShootAtRisk, true) => "a shoot is no longer at risk",
         (Kind::DrillFailed, false) => "a rehearsal failed",
-        (Kind::DrillFailed, true) => "the rehearsal went well",
+        (Kind::DrillFailed, true) => "the restore test passed",
         (Kind::DriveFailing, false) => "a drive fails",
         (Kind::DriveFailing, true) => "a drive works again",
         (Kind::DriveFull, false) => "a drive is full",
         (Kind::DriveFull, true) => "a drive has room again",
-        (Kind::PlaceSilent, false) => "a place does not answer",
-        (Kind::PlaceSilent, true) => "a place answers again",
+        (Kind::PlaceSilent, false) => "a place is offline",
+        (Kind::PlaceSilent, true) => "a place is online again",
         (Kind::DriveOld, false) => "a drive is old",
         (Kind::DriveOld, true) => "an old drive was replaced",
         (Kind::PhraseUnchecked, false) => "do you still have your 24 words?",
         (Kind::PhraseUnchecked, true) => "you still have your 24 words",
         (Kind::RecordsUnreadable, false) => "settings or history cannot be read",
-        (Kind::RecordsUnreadable, true) => "settings and history are in order again",
+        (Kind::RecordsUnreadable, true) => "settings and history can be read again",
         (Kind::FolderDamaged, false) => "photos in a folder were damaged",
         (Kind::FolderDamaged, true) => "your folders are backed up again",
         (Kind::FilesNotBackedUp, false) => "files are not backed up",
-        (Kind::FilesNotBackedUp, true) => "no files wait any more",
+        (Kind::FilesNotBackedUp, true) => "all waiting files are backed up",
         (Kind::HostGaveNotice, false) => "a friend wants to stop keeping your photos",
-        (Kind::HostGaveNotice, true) => "no notice from a friend is open",
-        (Kind::CertificateFailing, false) => "the certificate for your clients needs you",
-        (Kind::CertificateFailing, true) => "the certificate for your clients is in order",
+        (Kind::HostGaveNotice, true) => "a friend's notice no longer affects you",
+        (Kind::CertificateFailing, false) => "the certificate for client links has a problem",
+        (Kind::CertificateFailing, true) => "the certificate for client links works again",
         (Kind::LibraryAtRisk, false) => "your library needs your attention",
         (Kind::LibraryAtRisk, true) => "a problem with your library is solved",
-        (Kind::CardSafe, _) => "a card may be formatted",
+        (Kind::CardSafe, _) => "you can format a card",
     }
 }
 

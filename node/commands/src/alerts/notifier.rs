@@ -122,8 +122,8 @@ impl Notifier {
             let (since, reason) = (delivery.failing_since?, delivery.reason.as_ref()?);
             Some(notice!(
                 "alerts-failing",
-                "Messages by {} ({}) have not arrived since {}: {}. Photos are not touched by that. To try now: \
-                 {}",
+                "Alerts by {} ({}) have not arrived since {}. The error is: {}. Your photos are not affected. To \
+                 send a test: {}",
                 public(&way.name),
                 way.how.shown(),
                 public(&moment(&rfc3339(since))),

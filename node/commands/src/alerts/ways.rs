@@ -168,7 +168,7 @@ impl How {
             let fits = certificate.len() <= MAX_CERTIFICATE;
             let read = safelight_net::tls::certificates(certificate).is_ok_and(|found| !found.is_empty());
             if !(fits && read) {
-                return Err(notice!("bad-certificate", "the certificate is no PEM file of certificates"));
+                return Err(notice!("bad-certificate", "the certificate is not a PEM file"));
             }
         }
         let secret = |what, value: &Secret| text(what, value.as_str()).map_err(|why| why.coded("bad-secret"));
@@ -176,7 +176,7 @@ impl How {
             Self::Desktop => Ok(()),
             Self::Mail { to, from, server, user, password, .. } => {
                 for address in [to, from] {
-                    address.parse::<Address>().map_err(|_| notice!("'{}' is no e-mail address", address))?;
+                    address.parse::<Address>().map_err(|_| notice!("'{}' is not a valid e-mail address", address))?;
                 }
                 text("the mail server", server)?;
                 text("the user", user)?;
@@ -198,9 +198,9 @@ impl How {
             Self::Ping { url: to, every_seconds, .. } => {
                 // What is wrong with it must not show the address itself.
                 url(to.as_str())
-                    .map_err(|_| notice!("bad-secret", "the address to ping is no web address"))?;
+                    .map_err(|_| notice!("bad-secret", "the address to ping is not a web address"))?;
                 if *every_seconds == 0 {
-                    return Err(notice!("bad-interval", "a ping needs some time between two"));
+                    return Err(notice!("bad-interval", "the time between pings must be above zero"));
                 }
                 Ok(())
             }
@@ -243,9 +243,9 @@ pub fn name(wished: Option<&str>, how: &How, taken: &[Way]) -> Result<String, St
     let is_taken = |name: &str| taken.iter().any(|way| way.name == name);
     match wished.map(str::trim) {
         Some(name) if name.is_empty() || name.len() > MAX_NAME || name.chars().any(char::is_control) => {
-            Err("a name has 1 to 64 letters".to_owned())
+            Err("a name must have 1 to 64 characters".to_owned())
         }
-        Some(name) if is_taken(name) => Err(format!("there is a way called '{name}' already")),
+        Some(name) if is_taken(name) => Err(format!("there is already an alert called '{name}'")),
         Some(name) => Ok(name.to_owned()),
         None => {
             let word = how.word();
@@ -269,9 +269,9 @@ fn text(what: &str, text: &str) -> Result<(), Notice> {
 fn url(text: &str) -> Result<(), Notice> {
     let is_web = |url: &Url| matches!(url.scheme(), "http" | "https") && url.host_str().is_some();
     match Url::parse(text).ok().filter(is_web) {
-        None => Err(notice!("'{}' is no web address, such as https://ntfy.example", text)),
+        None => Err(notice!("'{}' is not a valid web address, such as https://ntfy.example", text)),
         Some(url) if !url.username().is_empty() || url.password().is_some() => {
-            Err(notice!("put no password into a web address; it would be seen"))
+            Err(notice!("do not put a password into a web address, because others could see it"))
         }
         Some(_) if text.len() > MAX_TEXT => Err(notice!("the web address is too long")),
         Some(_) => Ok(()),

@@ -28,7 +28,7 @@ use crate::action::Action;
 use crate::app::App;
 
 const UNFINISHED: &str =
-    "its import is not finished. If that was stopped, start it again: it goes on where it was";
+    "its import is not finished. If it was stopped, start it again to continue";
 const NOT_CHOSEN: &str = "in folders that you did not choose";
 
 /// Takes in the folders of past years, each as a shoot, as far as the library lacks their files.
@@ -101,7 +101,7 @@ impl Action for ArchiveImport {
         for top in &self.paths {
             if let Err(failure) = record_import(&app.library, top.as_path(), shoots.clone()).await {
                 reporter.notice(notice!(
-                    "The photos are stored, but not how the folders of {} lie: {}",
+                    "The photos are stored, but the folder layout of {} is not: {}",
                     public(&top.as_path().display()),
                     failure.message
                 ));
@@ -197,5 +197,5 @@ fn broke_off(failure: Failure, stored: u64) -> Failure {
     }
     let shoots = counted(stored, "shoot is", "shoots are");
     Failure { message: notice!("{}. {} stored", failure.message, public(&shoots)), ..failure }
-        .next("say the same again: it goes on where it stopped")
+        .next("run the same command again to continue")
 }

@@ -20,7 +20,7 @@ pub fn outlook(found: &ArchiveDoc) -> Vec<Notice> {
     let (before, new): (Vec<_>, Vec<_>) = found.shoots().partition(|folder| folder.taken_in);
     let (files, size) = (new.iter().map(|f| f.files).sum(), new.iter().map(|f| f.bytes).sum());
     let mut lines = vec![notice!(
-        "{} to take in, the newest first: {}, {}.",
+        "{} to import, the newest first: {}, {}.",
         public(&counted(new.len() as u64, "shoot", "shoots")),
         public(&counted(files, "file", "files")),
         public(&bytes(size))
@@ -28,7 +28,7 @@ pub fn outlook(found: &ArchiveDoc) -> Vec<Notice> {
     if !before.is_empty() {
         let shoots = counted(before.len() as u64, "shoot was", "shoots were");
         lines.push(notice!(
-            "{} taken in before, by the names, sizes and dates of the files.",
+            "{} imported before, judging by the names, sizes and dates of the files.",
             public(&shoots)
         ));
     }
@@ -40,10 +40,10 @@ pub fn outlook(found: &ArchiveDoc) -> Vec<Notice> {
 
 fn room(found: &ArchiveDoc) -> Option<Notice> {
     if let Some(remedy) = &found.remedy {
-        return Some(notice!("Your drives cannot protect all of it. What would help: {}.", remedy));
+        return Some(notice!("Your drives are not enough to back up all of it. To fix that, {}.", remedy));
     }
     let place = |need: &NeedDoc| {
-        let time = need.days.map(|days| format!(" ({} on this line)", about(span(days)))).unwrap_or_default();
+        let time = need.days.map(|days| format!(" ({} on this connection)", about(span(days)))).unwrap_or_default();
         format!("{} on {}{time}", bytes(need.bytes), need.node)
     };
     let places: Vec<String> = found.needs.iter().map(place).collect();

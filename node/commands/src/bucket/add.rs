@@ -54,7 +54,7 @@ impl Action for BucketAdd {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<BucketsDoc>, Failure> {
         reporter.progress(Progress {
-            phase: "trying to list, write, read and lock".into(),
+            phase: "testing access to the bucket".into(),
             ..Progress::default()
         });
         let client = Client::new((*self.access).clone(), Arc::clone(&app.engine.pace))?;
@@ -75,7 +75,7 @@ impl Action for BucketAdd {
         match probed.lock {
             Err(error) if marker.terms.lock_ms > 0 => return Err(error.into()),
             Ok(()) if old.is_none() && marker.terms.lock_ms == 0 => {
-                reporter.notice("This bucket can lock its files against a thief, if you turn that on.")
+                reporter.notice("This bucket supports locking, which stops a thief from erasing it. You can turn that on.")
             }
             _ => {}
         }
@@ -107,11 +107,11 @@ impl Action for BucketAdd {
             }
             None => {
                 if self.access.address.is_private() {
-                    reporter.notice(format!("This server is in your own network. It counts as the place {}, which is right only if it stands there.", marker.site));
+                    reporter.notice(format!("This server is on your local network. It counts as the place {}, so make sure that it really is there.", marker.site));
                 }
                 if let Some((from, _)) = marker.ignored {
                     reporter.notice(format!(
-                        "A recovery went back to {}. What it left out of the bucket stays out.",
+                        "A recovery went back to {}. Anything that it skipped in the bucket is still ignored.",
                         moment(&rfc3339(from))
                     ));
                 }
@@ -162,7 +162,7 @@ impl BucketAdd {
 
 fn plan(marker: &Marker) -> Result<NodePlan, Failure> {
     let site = Site::new(&marker.site).ok_or(TendingError::BadTerms {
-        reason: "the name of a place has 1 to 64 bytes, and no control characters",
+        reason: "the name of a place must have 1 to 64 bytes and no control characters",
     })?;
     NodePlan::parse(&marker.name, &site, &[])
 }

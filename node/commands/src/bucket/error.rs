@@ -12,17 +12,17 @@ pub enum TendingError {
     PlaceOrCapacityMissing,
     #[error("{reason}")]
     BadTerms { reason: &'static str },
-    #[error("{site} is where this computer is, and the bucket is somewhere else")]
+    #[error("{site} is this computer's place, so it cannot be the bucket's place")]
     SamePlace { site: String },
     #[error("a computer or bucket is called {name} already")]
     NameTaken { name: String },
     #[error(
-        "only a studio can let a bucket into the library, so this computer needs a vault's invite for it"
+        "this computer needs an invite from a studio to add a bucket"
     )]
     NeedsInvite,
-    #[error("this computer looks after {most} buckets already")]
+    #[error("this computer already manages the maximum of {most} buckets")]
     TooManyBuckets { most: usize },
-    #[error("this computer looks after no such bucket")]
+    #[error("this computer does not manage that bucket")]
     NotTendedHere,
 }
 
@@ -43,11 +43,11 @@ impl Explain for TendingError {
             Self::SamePlace { .. } => "give the bucket a place of its own, such as cloud".into(),
             Self::NameTaken { .. } => "give this bucket another name".into(),
             Self::NeedsInvite => notice!(
-                "get a code from `{}` on a studio, and give it here as the invite",
+                "get an invite code on a studio with `{}`, and enter it here",
                 Step::Invite.there()
             ),
             Self::TooManyBuckets { .. } => "add it on another computer".into(),
-            Self::NotTendedHere => notice!("`{}` says which computer does", Step::Buckets),
+            Self::NotTendedHere => notice!("`{}` shows which computer manages it", Step::Buckets),
         })
     }
 

@@ -52,10 +52,11 @@ impl NewTerms {
             checks_percent: self.checks_percent.unwrap_or(old.checks_percent),
         };
         let reason = match terms.lock_ms {
-            _ if terms.checks_percent > 100 => "checks read between 0 and 100 %",
+            _ if terms.checks_percent > 100 => "the share to check must be between 0 and 100 %",
             0 | MIN_LOCK_MS..=MAX_LOCK_MS => return Ok(terms),
             _ => {
-                "a lock lasts between 10 seconds and a year; it is renewed for as long as the photos are kept"
+                "a lock must last between 10 seconds and a year. Safelight renews it for as long as it keeps the \
+                 photos"
             }
         };
         Err(TendingError::BadTerms { reason })

@@ -32,8 +32,8 @@ pub fn findings(facts: &Facts) -> Vec<Finding> {
     let mut found = Vec::new();
     for name in &facts.names_without_address {
         let text =
-            format!("The name {} stands for no address. Others cannot find this computer by it", plain(name));
-        let next = notice!("put it right where the name is managed, or announce another: {}", Step::Announce);
+            format!("The name {} does not resolve to an address, so other computers cannot use it to find this one", plain(name));
+        let next = notice!("correct the name at your DNS provider, or announce another one: {}", Step::Announce);
         found.push(finding("name-without-address", Severity::Problem, text, Some(next)));
     }
     found.extend(facts.missed.iter().map(|(node, reason)| away(node, reason)));
@@ -46,7 +46,7 @@ pub fn findings(facts: &Facts) -> Vec<Finding> {
     );
     for (folder, reason) in &facts.drives {
         let text = notice!("The drive at {} cannot be used: {}", public(&plain(folder)), reason);
-        let next = "plug it in, or give Safelight's user the right to write there";
+        let next = "plug it in, or give Safelight's user permission to write to it";
         found.push(finding("drive", Severity::Problem, text, Some(next.into())));
     }
     found.sort_by_key(|finding| finding.severity);
@@ -65,8 +65,8 @@ fn reachability(facts: &Facts) -> Option<Finding> {
     let lan = facts.own.iter().find(|own| own.source == Source::Machine && !own.public);
     let lan = lan.and_then(|own| own.address.split('/').nth(2)).unwrap_or("this computer");
     let advice = notice!(
-        "forward port {} (TCP and UDP) on your router to {}, then say where others find it: {}, \
-         with your router's name or address. Or add a cloud server by `{}` there, and call it from here with `{}`",
+        "forward port {} (TCP and UDP) on your router to {}, then announce your router's name or address: {}. Or \
+         add a cloud server with `{}` there, and connect to it from here with `{}`",
         public(&PORT),
         public(&lan),
         Step::Announce,
@@ -78,20 +78,21 @@ fn reachability(facts: &Facts) -> Option<Finding> {
         _ if facts.is_alone => Some(finding(
             if facts.own.iter().any(|own| own.public) { "untried" } else { "only-here" },
             Severity::Fine,
-            "This is your only computer, so none has to reach it. Buckets need no open port",
+            "This is your only computer, so nothing needs to connect to it. Buckets need no open port",
             None,
         )),
         _ if relayed() => Some(finding(
             "reachable-through-others",
             Severity::Note,
-            "Nobody reaches this computer directly. Others come through a computer that everybody reaches, which is slower",
+            "Other computers cannot connect to this one directly. They connect through a third computer, which \
+             is slower",
             Some(advice),
         )),
         Some(own) => Some(finding(
             "blocked",
             Severity::Problem,
             notice!(
-                "Others tried {} and did not get through ({}): a firewall or the router keeps them out",
+                "Other computers could not connect to {} ({}). A firewall or your router blocks them",
                 Notice::part(Kind::Address, &own.address),
                 Notice::part(Kind::Trace, &own.reason.as_deref().map(plain).unwrap_or_default())
             ),
@@ -100,13 +101,13 @@ fn reachability(facts: &Facts) -> Option<Finding> {
         None if facts.own.iter().any(|own| own.public) => Some(finding(
             "untried",
             Severity::Note,
-            "Nobody at another place has tried yet whether this computer can be reached",
-            Some(notice!("if another one does not get through, {}", advice)),
+            "No computer at another place has tried to connect to this one yet",
+            Some(notice!("if another computer cannot connect, {}", advice)),
         )),
         None => Some(finding(
             "only-here",
             Severity::Problem,
-            "Only computers in this home or office can reach this one. An invite from here is of no use elsewhere",
+            "Only computers on your local network can reach this one, so its invites do not work elsewhere",
             Some(advice),
         )),
     }

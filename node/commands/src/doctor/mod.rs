@@ -70,7 +70,7 @@ async fn missed(engine: &Engine, nodes: &[NodeDoc]) -> Vec<(String, String)> {
     let reasons = engine.net.missed().await;
     let reason = |node: &NodeDoc| {
         let found = reasons.iter().find(|(id, _)| id.to_string() == node.id);
-        found.map_or_else(|| "no address of it is known".to_owned(), |(_, reason)| reason.clone())
+        found.map_or_else(|| "Safelight does not know its address".to_owned(), |(_, reason)| reason.clone())
     };
     absent(nodes).map(|node| (node.name.clone(), reason(node))).collect()
 }

@@ -64,7 +64,7 @@ impl GuestsDoc {
                 Err(why) => Err(why),
             };
             let broken = |why| GuestDoc {
-                state: format!("It does not run: {why}."),
+                state: format!("It is not running: {why}."),
                 is_broken: true,
                 may_go: true,
                 is_needed: true,
@@ -123,7 +123,7 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
     let may_go = is_spare || is_over || is_given_up || !node.belongs();
     let state = match ends_ms {
         _ if !node.belongs() => {
-            "Their library has shut this computer out. Ask them before you delete anything.".into()
+            "They have removed this computer from their library. Ask them before you delete anything.".into()
         }
         _ if of_leaver >= Some(Verdict::AtRisk) && is_broken => {
             "Its folder is gone, and their photos are at risk. If you still have that folder anywhere, do not delete it: \
@@ -131,8 +131,8 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
                 .into()
         }
         _ if of_leaver >= Some(Verdict::AtRisk) => {
-            "What is here no longer helps them, but their photos are at risk. Ask them whether you should \
-             keep it after all."
+            "The backup here no longer counts for them, and their photos are at risk. Ask them whether you \
+             should keep it."
                 .into()
         }
         _ if is_spare => "They no longer need it, so you can remove it.".into(),
@@ -140,22 +140,22 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
             "Your notice has run out, but they may still need it. Tell them before you remove it.".into()
         }
         _ if is_given_up => {
-            "They have given its drive up. Remove it; to go on hosting, take a new invite afterwards.".into()
+            "They have reported its drive as lost. Remove this guest. To keep hosting, ask them for a new invite.".into()
         }
-        _ if is_broken => "Its folder is not there. Plug its drive in, or move the folder back. If the drive is dead or was erased, ask them to declare it lost.".into(),
+        _ if is_broken => "Its folder is missing. Plug in its drive, or move the folder back. If the drive is dead or was erased, ask them to report it as lost.".into(),
         Some(end) if is_alone => format!(
-            "Their computers are off, so tell them of your notice yourself. It ends on {}.",
+            "Their computers are offline, so tell them about your notice yourself. It ends on {}.",
             moment(&rfc3339(end))
         ),
         Some(end) => {
             format!("Their new work is no longer backed up here. Please keep the rest until they have moved it, or until {}.", moment(&rfc3339(end)))
         }
         None if held_bytes > 0 => format!(
-            "Their library asks to erase {} here. Ask them whether they meant it before you release that.",
+            "Their library asks to erase {} here. Check with them before you confirm that.",
             bytes(held_bytes)
         ),
-        None if is_alone => last_answer.map_or("Their computers have not answered yet.".into(), |at| {
-            format!("Their computers have not answered since {}.", moment(&rfc3339(at)))
+        None if is_alone => last_answer.map_or("Their computers have not connected yet.".into(), |at| {
+            format!("Their computers have been offline since {}.", moment(&rfc3339(at)))
         }),
         None if node.ledger().keys().any(|volume| node.refuses(volume) > 0) => "It has no room left.".into(),
         None if node.wants().next().is_some() => "More is arriving.".into(),

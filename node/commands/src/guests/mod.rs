@@ -88,8 +88,8 @@ impl Action for GuestAdd {
             .await?;
         if is_shared {
             reporter.notice(notice!(
-                "Their library has a place of that name already, so this computer counts as standing there. If it is in another \
-                 building, ask them to say so: {}",
+                "Their library already has a place with that name, so this computer counts as being there. If it \
+                 is in another building, ask them to confirm that: {}",
                 Step::Moved { node: self.name }.there()
             ));
         }
@@ -205,16 +205,18 @@ async fn advice_on_folder(guest: &Engine) -> Result<Option<String>, Failure> {
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum GuestError {
-    #[error("the name '{guest}' is too long, or another guest has it; nothing was made")]
+    #[error("the name '{guest}' is too long, or another guest has it; nothing was created")]
     GuestName { guest: String },
-    #[error("one computer has at most {MAX_GUESTS} guests; nothing was made")]
+    #[error("a computer can have up to {MAX_GUESTS} guests; nothing was created")]
     TooManyGuests,
     #[error(
-        "this computer belongs to a library already. To keep another's backup, too, give one folder with a limit; nothing was made"
+        "this computer already belongs to a library. To also keep somebody else's backup, choose one folder with \
+         a limit; nothing was created"
     )]
     GuestLimitMissing,
     #[error(
-        "this computer belongs to that library already, or the invite would let it see their photos; nothing was made"
+        "this computer belongs to that library already, or the invite would let it see their photos; nothing was \
+         created"
     )]
     NotAGuest,
     #[error("no guest is called {guest}")]
@@ -230,7 +232,7 @@ const HOST_AGAIN: &str = "To replace a guest's lost folder, first give that gues
 impl Explain for GuestError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::GuestLimitMissing => "write the limit behind the folder, as in FOLDER,capacity=2TB".into(),
+            Self::GuestLimitMissing => "add the limit after the folder, as in FOLDER,capacity=2TB".into(),
             Self::GuestName { .. } => notice!("choose another folder name. {}: {}", HOST_AGAIN, Step::Guests),
             Self::NotAGuest => {
                 notice!(
@@ -240,7 +242,7 @@ impl Explain for GuestError {
                 )
             }
             Self::GuestStillNeeds { .. } => {
-                notice!("give notice, and wait until `{}` says that it can go", Step::Guests)
+                notice!("give notice, and wait until `{}` says that you can remove it", Step::Guests)
             }
             _ => Step::Guests.into(),
         })

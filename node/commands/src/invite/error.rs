@@ -9,39 +9,40 @@ use serde::Serialize;
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum InvitingError {
-    #[error("only a studio's invite names the computer that it is for")]
+    #[error("only an invite for a studio can name the expected computer")]
     OnlyStudiosAreExpected,
     #[error("a studio can see every photo, so its invite needs the recovery phrase")]
     NeedsPhrase,
-    #[error("this computer is a vault, and cannot hand over what a studio needs")]
+    #[error("this computer is a vault, so it cannot invite a studio")]
     VaultHasNoKey,
-    #[error("this computer may not let others in")]
+    #[error("this computer is not allowed to invite others")]
     MayNotInvite,
-    #[error("'{text}' is no id")]
+    #[error("'{text}' is not a valid id")]
     NotAnId { text: String },
-    #[error("nobody with this id came with the invite")]
+    #[error("no computer with this id has used the invite")]
     NobodyCame,
-    #[error("{who} was let in before")]
+    #[error("{who} has already joined")]
     WasLetInBefore { who: String },
-    #[error("{reason}; nobody was let in, and whoever waits goes on waiting")]
+    #[error("{reason}. No computer was added, and the new one is still waiting")]
     WrongForm { reason: String },
     #[error(
-        "nobody waits for an answer from this computer. A new studio waits for the one that invited it, until the invite is over"
+        "no computer is waiting for approval here. A new studio must be approved on the computer that invited \
+         it, before the invite ends"
     )]
     NobodyWaits,
-    #[error("{short_code} is not the short code of {names}; nobody was let in, and the invite is over")]
+    #[error("{short_code} is not the short code of {names}. No computer was added, and the invite has ended")]
     WrongCode { short_code: String, names: String },
-    #[error("nobody needs to be asked about this invite")]
+    #[error("this invite needs no approval")]
     NothingToAnswer,
-    #[error("the code expired, and nobody was let in")]
+    #[error("the code expired before any computer joined")]
     Expired,
-    #[error("{who} was not let in, and the invite is over")]
+    #[error("{who} was refused, and the invite has ended")]
     Refused { who: String },
-    #[error("the invite was taken back")]
+    #[error("the invite was cancelled")]
     Withdrawn,
-    #[error("the invite ended when Safelight restarted here; nobody was let in")]
+    #[error("the invite ended because Safelight restarted here. No computer was added")]
     Restarted,
-    #[error("at {who} the short code was not confirmed, so it was not let in, and the invite is over")]
+    #[error("the short code was not confirmed on {who}, so it was refused and the invite has ended")]
     Declined { who: String },
 }
 
@@ -57,7 +58,7 @@ impl Explain for InvitingError {
         Some(match self {
             Self::VaultHasNoKey | Self::MayNotInvite => "invite from a studio".into(),
             Self::WasLetInBefore { .. } => Step::Nodes.into(),
-            Self::NobodyWaits => notice!("answer there, or invite again: {}", Step::InviteStudio),
+            Self::NobodyWaits => notice!("approve it there, or invite again: {}", Step::InviteStudio),
             Self::NeedsPhrase
             | Self::NobodyCame
             | Self::WrongCode { .. }

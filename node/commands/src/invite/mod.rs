@@ -142,8 +142,8 @@ impl Action for InviteWait {
             if let Some((name, site)) = state.rival.as_ref().filter(|_| !told) {
                 told = true;
                 reporter.notice(format!(
-                    "Careful: {name} at {site} came with the same code, and was refused. Somebody else has the \
-                     code; say yes only if the short codes are the same."
+                    "Warning: {name} at {site} tried to use the same code and was refused. Somebody else has the \
+                     code, so approve only if the short codes match."
                 ));
             }
             if let Some(ending) = state.ending(wall_millis()) {

@@ -20,8 +20,8 @@ pub(super) const PAUSE: Duration = Duration::from_millis(500);
 /// What helps where the inviting computer lets nobody in.
 pub(super) fn call_me() -> Notice {
     notice!(
-        "No answer from the other computer yet. If this one can be reached from outside, type there: \
-                       {}, where HOST is the name or address of this one",
+        "The other computer has not answered yet. If this one has a public address, run this on the other \
+         computer: {}, where HOST is the name or address of this one",
         Step::CallNode
     )
 }
@@ -66,7 +66,7 @@ pub(super) fn welcomed(
     match reply {
         JoinReply::Refused(reason) => Err(refused(&reason)),
         JoinReply::Confirm { .. } | JoinReply::Library(_) => {
-            Err(unexpected("it asks for more than there is to say"))
+            Err(unexpected("it asks for information that this computer does not have"))
         }
         JoinReply::Welcome { records, reading_key } => {
             let parse = |bytes: &Vec<u8>| Record::parse(library, bytes);
@@ -160,7 +160,7 @@ pub(super) async fn converse(
     request: &JoinRequest,
     reporter: &Reporter,
 ) -> Result<JoinReply, Failure> {
-    reporter.progress(Progress { phase: "reaching the other computer".into(), ..Progress::default() });
+    reporter.progress(Progress { phase: "connecting to the other computer".into(), ..Progress::default() });
     let mut patience = reporter.patience();
     let mut is_waiting = false;
     loop {

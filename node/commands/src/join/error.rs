@@ -12,21 +12,21 @@ use serde::Serialize;
 pub enum JoinError {
     #[error("{reason}")]
     BadCode { reason: String },
-    #[error("not let in: this code has expired, by the clock of this computer ({now})")]
+    #[error("this computer could not join, because the code has expired according to its clock ({now})")]
     CodeExpired { now: String },
-    #[error("not let in: {reason}")]
+    #[error("this computer could not join: {reason}")]
     NotLetIn { reason: String },
-    #[error("Unexpected reply from the other computer: {what}. Nothing was made")]
+    #[error("Unexpected reply from the other computer: {what}. Nothing was created")]
     Unexpected { what: String },
-    #[error("another computer answers at that address; nothing was made")]
+    #[error("a different computer answered at that address; nothing was created")]
     AnotherAnswers,
-    #[error("the code has no address of the other computer")]
+    #[error("the code does not contain the other computer's address")]
     NoAddress,
     #[error("the other computer did not answer: {reason}")]
     NoAnswer { reason: String },
     #[error("the other computer cannot be reached: {reason}")]
     NotReached { reason: String },
-    #[error("nobody at {place} has said yet that the short code is the same")]
+    #[error("nobody at {place} has confirmed the short code yet")]
     NotComparedYet { place: String },
 }
 
@@ -43,30 +43,30 @@ impl Explain for JoinError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::BadCode { .. } => {
-                notice!("ask for the whole code again; `{}` made it", Step::Invite.there())
+                notice!("ask for the complete code again. It comes from `{}`", Step::Invite.there())
             }
             Self::CodeExpired { .. } => notice!(
-                "set the clock if it is wrong; else ask for a new code, which `{}` makes",
+                "correct this computer's clock if it is wrong. Otherwise ask for a new code from `{}`",
                 Step::Invite.there()
             ),
             Self::NotLetIn { .. } => {
-                notice!("ask for a new code; `{}` on a studio makes it", Step::Invite.there())
+                notice!("ask for a new code from `{}` on a studio", Step::Invite.there())
             }
             Self::Unexpected { .. } => {
                 "check that both computers have the same version of Safelight, then ask for a new code".into()
             }
             Self::AnotherAnswers => "ask for a new code".into(),
-            Self::NoAddress => "ask for a new code, made while Safelight runs there".into(),
+            Self::NoAddress => "ask for a new code, created while Safelight is running there".into(),
             Self::NoAnswer { .. } => "run the same command again".into(),
             Self::NotReached { .. } => notice!(
-                "check that Safelight runs there. If its router lets nobody in, {}, and \
-                 {} {}, where HOST is the name or address of this computer",
+                "check that Safelight is running there. If its router blocks incoming connections, {}, and {} \
+                 {}, where HOST is the name or address of this computer",
                 terminal("run the same command again with --timeout 10m", "try again"),
                 terminal("type there:", "choose there"),
                 Step::CallNode.there()
             ),
             Self::NotComparedYet { .. } => {
-                "run the same command again when somebody is there; the code stays good until it expires"
+                "run the same command again when somebody is there. The code works until it expires"
                     .into()
             }
         })

@@ -74,8 +74,8 @@ impl Compare {
     pub fn told(&self) -> String {
         let Self { code, site, .. } = self;
         format!(
-            "The short code of this joining is {code}. Tell it to the person who made the invite at {}. This computer waits \
-             until that person says yes to it, or types `{}`.",
+            "The short code is {code}. Tell it to the person who made the invite at {}. This computer waits \
+             until they approve it, or run `{}`.",
             plain(site.name()),
             Step::ConfirmInvite { code: code.to_string() }
         )
@@ -132,7 +132,7 @@ impl Joining {
             }
             JoinReply::Refused(reason) => Err(refused(&reason)),
             JoinReply::Welcome { .. } | JoinReply::Library(_) => {
-                Err(unexpected("it does not wait until the short code was compared"))
+                Err(unexpected("it did not wait for the short code to be compared"))
             }
         }
     }
@@ -141,7 +141,7 @@ impl Joining {
     /// here, and the inviting side hears of it if it can be reached.
     pub async fn decline(self, reporter: &Reporter) {
         if let Err(failure) = self.call(Comparison::Different, reporter).await {
-            reporter.notice(format!("the inviting side was not told: {failure}"));
+            reporter.notice(format!("the inviting computer was not notified: {failure}"));
         }
         self.net.shutdown().await;
         key::forget(&self.home);
@@ -161,7 +161,7 @@ impl Joining {
         let manifest = checked(invite.library, &records)?;
         let role = manifest.members().get(&node_id(secret)).map(|member| member.role);
         if role != Some(invite.role) || manifest.members().get(&invite.inviter).is_none() {
-            return Err(unexpected("it let this one in, but not as the code says"));
+            return Err(unexpected("it admitted this computer with other rights than the code says"));
         }
         if invite.role == Role::Studio && reading_key.is_none() {
             return Err(unexpected("it did not hand over the library's reading key"));

@@ -91,7 +91,7 @@ async fn ask_inviter(net: &NetHandle, short: &ShortInvite, reporter: &Reporter) 
             Ok(Invite { library, inviter, addresses, secret, role: short.role, expires: short.expires })
         }
         (JoinReply::Refused(reason), _) => Err(refused(&reason)),
-        _ => Err(unexpected("it does not say which library it is")),
+        _ => Err(unexpected("it did not identify its library")),
     }
 }
 
@@ -113,7 +113,7 @@ async fn find_inviter(
     reporter: &Reporter,
 ) -> Result<(NodeId, Vec<Address>), Failure> {
     let mut told = false;
-    reporter.progress(Progress { phase: "reaching the other computer".into(), ..Progress::default() });
+    reporter.progress(Progress { phase: "connecting to the other computer".into(), ..Progress::default() });
     loop {
         let tries = short.doors.iter().map(|door| Box::pin(enter(net, door, short.inviter)));
         let reason = match select_ok(tries).await {
@@ -136,7 +136,7 @@ async fn enter(net: &NetHandle, door: &Door, inviter: [u8; 16]) -> Result<(NodeI
     let node = net.call(endpoint.clone()).await.map_err(|error| error.to_string())?;
     let Door::Relay(.., rest) = door else {
         let found = node.0.starts_with(&inviter).then(|| (node, endpoint.addresses(node).to_vec()));
-        return found.ok_or("another computer answers there".into());
+        return found.ok_or("a different computer answered there".into());
     };
     let target = NodeId([inviter, *rest].concat().try_into().expect("two halves"));
     let through: Vec<_> =

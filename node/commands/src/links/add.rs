@@ -82,14 +82,14 @@ impl Action for LinkAdd {
         let culled = culled.count() as u64;
         if culled > 0 {
             reporter.notice(format!(
-                "{} no longer in your folders, and not sent unless named.",
+                "{} no longer in your folders, and will be sent only if you name them.",
                 counted(culled, "file of this shoot is", "files of this shoot are")
             ));
         }
         if app.library.watches.has_missing() {
             reporter.notice(
-                "Files that are missing in your folders are sent, too. If you culled them, say so first \
-                 and make a new link.",
+                "Files that are missing from your folders are sent too. If you culled them, confirm that first \
+                 and create a new link.",
             );
         }
         let measured_at = index::name(&album.shoot);
@@ -148,9 +148,9 @@ impl Action for LinkAdd {
 impl LinkAdd {
     fn check(&self, password: Option<&str>) -> Result<(), Failure> {
         let wrong = if !(1..=MAX_SECONDS).contains(&self.expires_seconds) {
-            "a link works for a second at least, and for ten years at most"
+            "a link must last between one second and ten years"
         } else if self.max_downloads == Some(0) {
-            "a link allows one download at least"
+            "a link must allow at least one download"
         } else if password.is_some_and(|password| !(1..=MAX_PASSWORD_BYTES).contains(&password.len())) {
             "the password is empty or too long"
         } else if self.from.as_ref().is_some_and(|from| from.chars().count() > MAX_FROM_CHARS) {
@@ -160,7 +160,7 @@ impl LinkAdd {
         } else {
             return Ok(());
         };
-        Err(Failure::usage(format!("{wrong}; no link was made")))
+        Err(Failure::usage(format!("{wrong}; no link was created")))
     }
 }
 

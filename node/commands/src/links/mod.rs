@@ -184,7 +184,8 @@ pub(crate) async fn warnings(engine: &Engine) -> Vec<Notice> {
         warnings.extend((known > 0).then(|| {
             notice!(
                 "links-known-to-thief",
-                "A studio that was removed or stolen may know {}. If somebody else has that computer: `{}`",
+                "A removed or stolen studio may know {}. If somebody else has that computer, end all links and \
+                 sign-ins: {}",
                 public(&units::counted(
                     known as u64,
                     "client link that still works",
@@ -278,17 +279,17 @@ pub fn normal_password(typed: &str) -> String {
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum LinkError {
-    #[error("no file of the shoot fits '{file}', leaving earlier versions aside; no link was made")]
+    #[error("no current file of the shoot matches '{file}'; no link was created")]
     NothingToSend { file: String },
-    #[error("this computer has as many links as it can have; no link was made")]
+    #[error("this computer has the maximum number of links; no link was created")]
     TooManyLinks,
-    #[error("this computer has no link '{id}' that still works; nothing was changed")]
+    #[error("this computer has no active link '{id}'; nothing was changed")]
     NoLink { id: String },
-    #[error("the cover '{file}' is not among the files that are sent; no link was made")]
+    #[error("the cover '{file}' is not among the files that are sent; no link was created")]
     CoverNotSent { file: String },
-    #[error("{cause}; no link was made")]
+    #[error("{cause}; no link was created")]
     NowhereToLeave { cause: CannotLeave },
-    #[error("these files take {}, and the gateway has room for {}; no link was made", units::bytes(*bytes), units::bytes(*free_bytes))]
+    #[error("these files take {}, and the gateway has room for {}; no link was created", units::bytes(*bytes), units::bytes(*free_bytes))]
     GatewayFull { bytes: u64, free_bytes: u64 },
     #[error(
         "the link has ended here, but is still open at the gateway, which does not answer. Your client can open it there \
@@ -309,29 +310,31 @@ impl Explain for LinkError {
                 CannotLeave::NoGateway => {
                     notice!("choose one with `{}`", Step::Setting { key: GATEWAY.into() })
                 }
-                CannotLeave::Silent => notice!("see with `{}` whether it is on", Step::Nodes),
+                CannotLeave::Silent => notice!("check that it is online: {}", Step::Nodes),
                 CannotLeave::Refused => notice!("`{}` says why", Step::Open),
                 CannotLeave::Untrusted => {
-                    "send it without leaving it there. The gateway's own pages say what its certificate needs"
+                    "send the link without storing it on the gateway. The gateway's dashboard explains what its \
+                     certificate needs"
                         .into()
                 }
                 CannotLeave::KeepsNone => {
                     notice!(
-                        "send it without leaving it there, or ask the gateway's owner for room: `{}`",
+                        "send the link without storing it on the gateway, or ask the gateway's owner to allow \
+                         more space: {}",
                         limit()
                     )
                 }
             },
             // The gateway does not say whether its disk or its limit is the smaller.
             Self::GatewayFull { .. } => notice!(
-                "send it without leaving it there, or end a link that is left there. More room takes both free space \
-                 on the gateway's disk and a limit that allows it: `{}`",
+                "send the link without storing it on the gateway, or end a link that is stored there. For more \
+                 space, the gateway needs free disk space and a higher limit: {}",
                 limit()
             ),
             Self::StillAtGateway { .. } => {
-                notice!("keep this computer on, and see why with `{}`", Step::Doctor)
+                notice!("keep this computer on, and check the connection: {}", Step::Doctor)
             }
-            Self::TooManyLinks => notice!("end one that is not needed any more: {}", Step::EndLink),
+            Self::TooManyLinks => notice!("end a link that you no longer need: {}", Step::EndLink),
             Self::NoLink { .. } => notice!("run `{}` on the computer that made it", Step::Links.there()),
         })
     }

@@ -117,8 +117,8 @@ pub(crate) async fn still_open(engine: &Engine) -> Result<Vec<Notice>, Failure> 
     if let Some(until_ms) = recalls.iter().map(|recall| recall.expires_ms).max() {
         told.push(notice!(
             "delivery-still-open",
-            "{} still open at the gateway, at most until {}. Keep this computer on and connected: it tells \
-             the gateway until that confirms. If this lasts, see why with `{}`",
+            "{} still open at the gateway, at most until {}. Keep this computer online until the gateway \
+             confirms the change. If this message stays, check the connection: {}",
             public(&counted(
                 recalls.len() as u64,
                 "delivery that you withdrew is",
@@ -133,8 +133,8 @@ pub(crate) async fn still_open(engine: &Engine) -> Result<Vec<Notice>, Failure> 
     if stale > 0 && !is_removed(engine, gateway).await? {
         told.push(notice!(
             "delivery-outdated",
-            "{} still open at the gateway as before, with any photos that you deleted or replaced since. \
-             Keep this computer on and connected until `{}` no longer says so",
+            "{} still open at the gateway with photos that you may have deleted or replaced since. Keep this \
+             computer online until `{}` no longer shows this",
             public(&counted(stale as u64, "client link is", "client links are")),
             Step::Links
         ));

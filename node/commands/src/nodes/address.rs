@@ -65,7 +65,7 @@ pub async fn remember(engine: &Arc<Engine>, node: NodeId, addresses: Vec<Address
 pub enum AddressingError {
     #[error("{reason}")]
     NotAnAddress { reason: String },
-    #[error("that is this computer itself")]
+    #[error("that is this computer")]
     ThisOne,
 }
 
@@ -74,7 +74,7 @@ impl Explain for AddressingError {
         Some(match self {
             Self::NotAnAddress { .. } => Step::NodeAddress.into(),
             Self::ThisOne => {
-                notice!("to tell others where this computer is found: {}", Step::AnnouncePort)
+                notice!("to set this computer's public address: {}", Step::AnnouncePort)
             }
         })
     }

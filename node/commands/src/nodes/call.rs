@@ -65,7 +65,7 @@ async fn call_newcomer(app: &App, endpoint: Endpoint) -> Option<(NodeId, Endpoin
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 enum CallError {
-    #[error("nobody answers at {at}: {reason}")]
+    #[error("no computer answers at {at}: {reason}")]
     NobodyAnswers { at: String, reason: String },
 }
 
@@ -77,7 +77,7 @@ impl Explain for CallError {
 
     fn next(&self) -> Option<Notice> {
         Some(notice!(
-            "check that `{}` waits there now, and that port 3210 is open there for TCP or UDP",
+            "check that `{}` is running there now, and that port 3210 is open there for TCP or UDP",
             Step::Join
         ))
     }

@@ -76,9 +76,9 @@ impl BucketDoc {
     pub fn about_alone(&self) -> &'static str {
         match (self.enough_alone, self.whole) {
             _ if self.retired => "It is retired. Remove it from the library, and delete it at the provider.",
-            (true, _) => "It alone brings everything back.",
-            (false, true) => "It does not bring everything back alone yet.",
-            (false, false) => "It does not bring everything back alone.",
+            (true, _) => "This bucket alone can restore everything.",
+            (false, true) => "This bucket alone cannot restore everything yet.",
+            (false, false) => "This bucket alone cannot restore everything.",
         }
     }
 
@@ -86,8 +86,8 @@ impl BucketDoc {
     pub fn about_lock(&self) -> String {
         match (&self.locked_until, self.lock_seconds) {
             (Some(until), _) => format!("It cannot be erased before {}.", moment(until)),
-            (None, 0) => "It is not locked: whoever has its keys can erase it.".into(),
-            (None, _) => "Not all of it is locked now: whoever has its keys can erase that.".into(),
+            (None, 0) => "It is not locked, so anybody with its keys can erase it.".into(),
+            (None, _) => "Part of it is not locked now, so anybody with its keys can erase that part.".into(),
         }
     }
 
@@ -121,10 +121,10 @@ impl BucketDoc {
         (self.unknown_bytes > 0).then(|| {
             notice!(
                 "bucket-unknown-work",
-                "The bucket {} holds {} of work that your library does not have. Do not delete the bucket. \
-                 If a computer that cannot see photos looks after it, add it on a studio. Otherwise a \
-                 removed computer put that there, or its records are damaged: download the bucket with \
-                 rclone, get the photos out with `{}`, take them in, and use `{}`.",
+                "The bucket {} holds {} of work that your library does not have. Do not delete the bucket. If a \
+                 vault manages it, add it on a studio. Otherwise a removed computer stored that work, or its \
+                 records are damaged. In that case, download the bucket with rclone, extract the photos with \
+                 `{}`, and import them. Then check the bucket: {}",
                 public(&name),
                 public(&size),
                 Step::SalvageDrives,
@@ -139,11 +139,11 @@ impl BucketDoc {
         match &self.problem {
             _ if self.retired => None,
             _ if !self.tender_answers && !self.tended_here => {
-                let locks = if self.lock_overdue { ", and ITS LOCKS ARE RUNNING OUT" } else { "" };
+                let locks = if self.lock_overdue { ", and its locks are about to expire" } else { "" };
                 Some(notice!(
                     "bucket-out-of-reach",
-                    "The bucket {} is out of reach while {} does not answer{}. It may hold work that this computer has \
-                     not heard of, so do not delete it. To look after it from this computer: {}",
+                    "The bucket {} is out of reach while {} is offline{}. It may hold work that this computer \
+                     does not know about, so do not delete it. To manage it from this computer: {}",
                     public(&name),
                     public(&tender),
                     public(&locks),
@@ -152,29 +152,30 @@ impl BucketDoc {
             }
             Some(problem) => Some(notice!(
                 "bucket-problem",
-                "The bucket {} has a problem: {}. It is tried again by itself, or at once by `{}`",
+                "The bucket {} has a problem. The error is: {}. Safelight retries automatically. To retry now: {}",
                 public(&name),
                 public(&problem),
                 check
             )),
             None if self.lock_overdue => Some(notice!(
                 "bucket-locks-overdue",
-                "The locks of the bucket {} were not renewed in time. Keep {} on; to try at once: {}",
+                "The locks of the bucket {} were not renewed in time. Keep {} on. To retry now: {}",
                 public(&name),
                 public(&tender),
                 check
             )),
             None if self.tender_leaving => Some(notice!(
                 "tender-leaving",
-                "{} cannot leave while it looks after the bucket {}. On a computer that stays: {}",
+                "{} cannot be retired while it manages the bucket {}. Add the bucket on a computer that stays: {}",
                 public(&tender),
                 public(&name),
                 public(&if self.tended_here { take.there() } else { take })
             )),
             None if self.undeletable_bytes > 0 => Some(notice!(
                 "bucket-keeps-deleted",
-                "The provider refuses to delete {} from the bucket {}, so you go on paying for that. No photo is at risk. \
-                 Let the keys delete, or wait until its locks have run out. It is tried again each week.",
+                "The provider refuses to delete {} from the bucket {}. No photo is at risk, but you keep paying \
+                 for that storage. Give the keys permission to delete, or wait until the locks expire. \
+                 Safelight retries every week.",
                 public(&bytes(self.undeletable_bytes)),
                 public(&name)
             )),
@@ -237,8 +238,8 @@ impl LiveBuckets {
             .map(|bucket| {
                 notice!(
                     "bucket-part-ignored",
-                    "A recovery to an earlier time left out a part of the bucket {}. If you miss any work, \
-                     download the bucket with rclone before you delete it, and run: {}",
+                    "A recovery to an earlier time skipped part of the bucket {}. If any work is missing, \
+                     download the bucket with rclone before you delete it. To extract that work: {}",
                     public(&plain(&bucket.name)),
                     Step::SalvageDrives
                 )
@@ -260,7 +261,8 @@ pub fn untended(tending: &Tending) -> Vec<Notice> {
         .map(|(address, why)| {
             notice!(
                 "bucket-untended",
-                "This computer cannot look after the bucket {}: {}. What is there stays there. Add it again: {}",
+                "This computer cannot manage the bucket {}. The error is: {}. Nothing in the bucket is deleted. \
+                 Add it again: {}",
                 public(&address),
                 why.disclosed(),
                 Step::TakeBucket { address: address.clone() }
@@ -319,8 +321,8 @@ pub fn unread(node: &Node, volume: &VolumeId) -> Option<Notice> {
     let name = node.name_of(&host);
     Some(notice!(
         "bucket-unread",
-        "The bucket {} may hold your latest work, and no computer is reading it. Add it again to get that work back: {}. If \
-         the bucket is gone for good, give it up: {}",
+        "The bucket {} may hold your latest work, and no computer is reading it. To get that work back, add it \
+         again: {}. If the bucket is gone for good, report it as lost: {}",
         public(&plain(&name)),
         Step::TakeBucket { address: info.bucket.as_ref()?.address.clone() },
         Step::LostNode { node: name.clone() }

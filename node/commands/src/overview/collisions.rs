@@ -17,13 +17,13 @@ pub fn sentence(node: &Node, topology: &Topology, local: &Local, collision: &Col
     };
     match collision {
         Collision::Drive(volumes) => {
-            notice!("same-drive", "{} are on one drive, and count as one", public(&names(volumes)))
+            notice!("same-drive", "{} are on one drive, so they count as one copy", public(&names(volumes)))
                 .offering(Step::Volumes)
         }
         Collision::Unclear(volumes) => notice!(
             "maybe-same-drive",
-            "{} may be on one drive, so they count as one. If they are not, give each drive a name on its \
-             computer: {}",
+            "{} may be on one drive, so they count as one copy. If they are separate drives, give each a name on \
+             its computer: {}",
             public(&names(volumes)),
             Step::NameVolume
         ),
@@ -38,7 +38,7 @@ pub fn sentence(node: &Node, topology: &Topology, local: &Local, collision: &Col
             let shared = if sites.iter().all(is_bucket) { "at one provider" } else { "on one computer" };
             notice!(
                 "same-place",
-                "{} are {}, and count as one place",
+                "{} are {}, so they count as one place",
                 public(&names.join(" and ")),
                 public(&shared)
             )

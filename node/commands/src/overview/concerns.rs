@@ -86,7 +86,7 @@ pub fn documents(assessment: &Assessment) -> Vec<ConcernDoc> {
 
 fn document(concern: &Concern) -> ConcernDoc {
     let (cause, summary) = match concern.cause {
-        Cause::Shards | Cause::Originals(_) => (SHOOTS, "some shoots are not protected as your rule asks"),
+        Cause::Shards | Cause::Originals(_) => (SHOOTS, "some shoots do not have enough backups"),
         Cause::Backlog => (BACKLOG, "some files are not backed up"),
         Cause::NewFiles => ("new-files", "new files in your folders are being backed up"),
         Cause::BacklogElsewhere(_) => {
@@ -102,15 +102,15 @@ fn document(concern: &Concern) -> ConcernDoc {
         }
         Cause::UnreadBucket(_) | Cause::OrphanedBucket => (
             "bucket-unread",
-            "a bucket that no computer looks after may hold work that your library does not have",
+            "a bucket that no computer manages may hold work that your library does not have",
         ),
         Cause::UnknownWorkOnCarrier(_) => {
             (WORK_ON_CARRIER, "a carried drive holds work that your library does not have")
         }
         Cause::CutOffVault(_) => {
-            (CUT_OFF_VAULT, "a computer that is shut out may hold work that your library does not have")
+            (CUT_OFF_VAULT, "a removed computer may hold work that your library does not have")
         }
-        Cause::StoppedWorker => ("worker-stopped", "part of Safelight has stopped, and it needs a restart"),
+        Cause::StoppedWorker => ("worker-stopped", "part of Safelight has stopped and needs a restart"),
         Cause::CannotWrite => ("home-full", "the disk with Safelight's data folder is full"),
         Cause::Behind | Cause::ListsMissing => {
             ("syncing", "this computer is still getting the latest changes from your other computers")
@@ -180,17 +180,16 @@ pub fn remedies(node: &Node, gathered: &Gathered, assessment: &Assessment) -> Ve
                 public(&counted(node.missing_catalogs() as u64, "list of files has", "lists of files have"))
             )),
             Cause::HistoryUnwritable => all.extend(gathered.history_problem.iter().map(|why| {
-                notice!("history-unwritten", "where files lie in your folders is not backed up at present: {}", why)
+                notice!("history-unwritten", "The layout of your folders is not being backed up. The error is: {}", why)
             })),
             Cause::HistoryUnderWay => all.push(notice!(
                 "journal-catching-up",
-                "the photos are safe. The latest changes of folders, shoot names or the set-up are still on \
-                 their way to your other places"
+                "Your latest folder changes are still being backed up. The photos themselves are safe"
             )),
             Cause::HistoryBelowRule => all.push(notice!(
                 "journal-at-risk",
-                "the photos are safe, but the history of folders, shoot names and the set-up does not meet the \
-                 library's rule. `{}` shows which drives are full or away",
+                "Your latest folder changes are not fully backed up. The photos themselves are safe. To see \
+                 which drives are full or unplugged: {}",
                 Step::Volumes
             )),
             _ => {}

@@ -14,8 +14,8 @@ fn brake(node: &Node) -> Option<Notice> {
     let (files, all) = node.braked().map(|mass| (mass.files, mass.of_files))?;
     Some(notice!(
         "brake",
-        "A LOT IS TO BE ERASED HERE, {} of {} files, so nothing is erased until you confirm. If you did not \
-         delete that: {}, then {}. If you meant it, or have taken it all back: {}",
+        "A lot was deleted at once: {} of {} files. Nothing is erased here until you confirm. If you did not \
+         delete them, check the trash: {}. To restore them: {}. If you meant it, or have restored them all: {}",
         public(&files),
         public(&all),
         Step::Trash,
@@ -29,8 +29,8 @@ fn held_back(node: &Node) -> Option<Notice> {
     (waits > 0 && node.braked().is_none()).then(|| {
         notice!(
             "surplus-held",
-            "{} on this computer's drives are not needed here any more, but without them photos could be \
-             lost with a single place. They stay until you say: {}",
+            "{} on this computer's drives can be erased once you confirm. Without them, losing one place could \
+             lose photos. To erase them: {}",
             public(&bytes(waits)),
             Step::ReleaseBrake
         )
@@ -48,8 +48,7 @@ fn elsewhere(node: &Node) -> impl Iterator<Item = Notice> {
                 (node.name_of(&host), bytes(info.waits), node.name_of(&bucket.tender));
             return notice!(
                 "bucket-awaits-consent",
-                "The bucket {} still keeps {} that were deleted or are not needed there. To let them go, \
-                 on {}: {}",
+                "The bucket {} still keeps {} that you no longer need. To erase them, confirm on {}: {}",
                 public(&name),
                 public(&waits),
                 public(&tender),
@@ -58,8 +57,8 @@ fn elsewhere(node: &Node) -> impl Iterator<Item = Notice> {
         }
         notice!(
             "awaits-consent",
-            "{} still keeps {} that were deleted or are not needed there any more. They go when its owner \
-             says, on that computer: {}. If you are a guest there, ask your host to release them",
+            "{} still keeps {} that you no longer need. Its owner must confirm on that computer before they are \
+             erased: {}. If you are a guest there, ask your host to release them",
             public(&node.name_of(&host)),
             public(&bytes(info.waits)),
             Step::ReleaseBrake.there()

@@ -126,7 +126,7 @@ impl StatusDoc {
     /// Names what the owner's patterns leave out, if anything.
     pub fn exclusions(&self) -> Option<String> {
         (!self.excluded.is_empty())
-            .then(|| format!("Not backed up, by your patterns: {}", sample(&self.excluded)))
+            .then(|| format!("You excluded these from the backup: {}", sample(&self.excluded)))
     }
 
     /// Where the rule counts originals, says how many files have none, and names the shoots without any.
@@ -138,12 +138,14 @@ impl StatusDoc {
             bare.extend(shoot.name.clone().filter(|_| without == shoot.files));
         }
         let mut text = format!(
-            "{} no original in this computer's folders, and so one copy less. That is usual for earlier versions and culled photos.",
+            "{} no original in this computer's folders, and so one copy less. That is normal for earlier \
+             versions and culled photos.",
             counted(files, "file has", "files have")
         );
         if !bare.is_empty() {
             text += &format!(
-                " There is none at all of {}: keep any cards that you still have until you have put the files back into a folder.",
+                " No originals of {} are on this computer. Keep any cards that you still have until you have put \
+                 the files back into a folder.",
                 sample(&bare)
             );
         }

@@ -33,7 +33,7 @@ impl OtherBacklogDoc {
         match (self.online, self.needs_owner()) {
             (false, _) => notice!(
                 "backlog-last-heard",
-                "{} had {} not backed up when it was last heard from. Turn it on. If it is gone for good: {}",
+                "{} had {} not backed up when it was last online. Turn it on. If it is gone for good: {}",
                 public(&name),
                 public(&files),
                 Step::LostNode { node: self.name.clone() }
@@ -46,7 +46,7 @@ impl OtherBacklogDoc {
             ),
             (true, true) => notice!(
                 "backlog-elsewhere",
-                "{} has {} not backed up. Keep the originals, and look on that computer: {}",
+                "{} has {} not backed up. Keep the originals. To see why, check that computer: {}",
                 public(&name),
                 public(&files),
                 Step::Status.there()

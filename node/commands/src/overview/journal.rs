@@ -10,7 +10,7 @@ const MAX_CONFLICTS: usize = 5;
 
 pub fn warnings(library: &Library, setup_problem: Option<Notice>) -> Vec<Notice> {
     let unwritten = setup_problem.map(|why| {
-        notice!("setup-unwritten", "the last change of this computer's set-up is not backed up yet: {}", why)
+        notice!("setup-unwritten", "The latest change to this computer's settings is not backed up yet. The reason is: {}", why)
     });
     library.conflicts(MAX_CONFLICTS).iter().filter_map(conflict).chain(unwritten).collect()
 }
@@ -24,7 +24,8 @@ fn conflict((shoot, files): (&String, &Vec<String>)) -> Option<Notice> {
     };
     Some(notice!(
         "edit-conflict",
-        "{}{} of {} had two edits that knew nothing of each other. Neither replaces the other. Your folder may have their names the other way round, so restore both and compare them before you delete one; `{}` lists them",
+        "{}{} of {} had two conflicting edits. Safelight kept both. Their names may be swapped in your folder, \
+         so restore both and compare them before you delete one. To list them: {}",
         plain(file),
         public(&others),
         plain(shoot),

@@ -153,7 +153,7 @@ fn explain(node: &Node, local: &Local, gathered: &Gathered, refusal: &Refusal) -
         Cause::HoldsUnstoredWork { volume, folder } => Some(notice!(
             "kept-for-folder",
             "{} is still needed: it also holds {}, where some work is not backed up. Do not erase it. Close your \
-             editor, and see to the other warnings about that folder",
+             editor, and resolve the other warnings about that folder",
             name(volume),
             gathered.folders.paths[folder]
         )),
@@ -167,8 +167,9 @@ fn explain(node: &Node, local: &Local, gathered: &Gathered, refusal: &Refusal) -
         )),
         Cause::StandsInForOriginals(volume) => Some(notice!(
             "kept-for-originals",
-            "{} is still needed: some originals are missing, or may share a drive with their backup, so it has a copy \
-             that your rule needs. Do not erase it. Put those originals back or plug in their drive, or add another drive: {}",
+            "{} is still needed. Some originals are missing or may share a drive with their backup, so this \
+             drive holds a necessary copy. Do not erase it. Put those originals back, plug in their drive, or \
+             add another drive: {}",
             name(volume),
             Step::AddVolume
         )),
@@ -188,36 +189,37 @@ fn explain(node: &Node, local: &Local, gathered: &Gathered, refusal: &Refusal) -
         )),
         Cause::HoldsOtherVolume { volume, other } => Some(notice!(
             "kept-for-other-computer",
-            "{} is still needed: the same drive also holds {}. Do not erase it until you have retired that, too: {}",
+            "{} is still needed: the same drive also holds {}. Do not erase it until you have retired that too: {}",
             name(volume),
             name(other),
             Step::Volumes
         )),
         Cause::MayHoldOtherVolume { volume, other } => Some(notice!(
             "kept-for-other-computer",
-            "{} may still be needed: it may be on the same drive as {}, which is in use. Do not erase it until you have \
-             retired that, too. If they are separate drives, give each a name on its computer: {}",
+            "{} may still be needed: it may be on the same drive as {}, which is in use. Do not erase it until \
+             you have retired that too. If they are separate drives, give each a name on its computer: {}",
             name(volume),
             name(other),
             Step::NameVolume
         )),
         Cause::HoldsBacklog(volume) => Some(notice!(
             "kept-for-folder",
-            "{} is still needed: some files on it are not backed up, or may have been misread. Do not erase it. To see which: {}",
+            "{} is still needed: some files on it are not backed up, or may have been misread. Do not erase it. \
+             To see which files: {}",
             name(volume),
             Step::Status
         )),
         Cause::MayHoldWorkOf { volume, studio } => Some(notice!(
             "kept-for-other-computer",
-            "{} may still be needed: it has other files on it, and {} may have work there that is not backed up. Do not \
-             erase it yet. Turn that computer on, and see to its warnings",
+            "{} may still be needed: it has other files on it, and {} may have work there that is not backed up. \
+             Do not erase it yet. Turn that computer on, and resolve its warnings",
             name(volume),
             public(&node.name_of(&studio))
         )),
         Cause::InventoryUnknown { volume, computer } if is_emptied => Some(
             notice!(
-                "{} may still be needed for a folder or a guest on the same drive. Do not erase it yet. If this stays, look on \
-                 {}: {}",
+                "{} may still be needed for a folder or a guest on the same drive. Do not erase it yet. If this \
+                 message stays, check {}: {}",
                 name(volume),
                 public(&node.name_of(&computer)),
                 Step::Status.there()
@@ -243,8 +245,8 @@ fn kept_for_rule(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
     volumes.filter(|volume| node.can_read() && node.answers(volume) && node.lacks_a_successor(volume)).map(|volume| {
         notice!(
             "kept-for-rule",
-            "{} is still needed: your other drives are not enough for your rule. Do not erase it. Add a drive or a \
-             place like it. Start here: {}",
+            "{} is still needed. Without it, your photos would not have enough backups, so do not erase it. Add \
+             a similar drive or place: {}",
             public(&drive_name(node, local, &volume)),
             Step::PlanRetire { drive: volume.short() }
         )
@@ -259,8 +261,8 @@ fn unconfirmed_leavers(node: &Node) -> impl Iterator<Item = Notice> {
     others.filter(|id| manifest.is_retired(&Leaver::Node(**id)) && node.may_have_backlog(id)).map(|id| {
         notice!(
             "leaver-unconfirmed",
-            "{} cannot go yet: it may have files that are not backed up, originals, deliveries to withdraw, or guests. Keep \
-             it on. If this stays, look on that computer: {}",
+            "{} cannot be retired yet. It may have files that are not backed up, originals, client deliveries or \
+             guests. Keep it on. If this message stays, check that computer: {}",
             public(&node.name_of(id)),
             Step::Status.there()
         )
@@ -281,8 +283,8 @@ fn kept_for_strays(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
     kept.map(|(_, info)| {
         notice!(
             "kept-for-unknown-work",
-            "{} is still needed: it has older work that your library has not heard of, and may be its only copy. Do not \
-             erase it. Add it on a studio, which can tell whether you still need that: {}",
+            "{} is still needed. It has older work that your library does not know about, and may be the only \
+             copy. Do not erase it. To check that work, add the drive on a studio: {}",
             public(&drive_name(node, local, &info.volume)),
             Step::AddVolume
         )
@@ -294,8 +296,8 @@ fn kept_for_trash(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
     volumes.filter(|volume| node.is_kept_for_trash(volume) && !node.drive_has_left(volume)).map(|volume| {
         notice!(
             "kept-for-trash",
-            "{} is waiting only for the trash to be erased. Keep it until then: you, or another \
-             of your computers, may still take photos back from it. To see how long: {}",
+            "{} is waiting only for the trash to be erased. Keep it until then, in case you restore photos from \
+             the trash. To see how long that takes: {}",
             public(&drive_name(node, local, &volume)),
             Step::Trash
         )
@@ -307,8 +309,8 @@ fn kept_for_absent(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
     volumes.filter(|volume| node.answers(volume) && node.is_kept_for_absent(volume)).map(|volume| {
         notice!(
             "kept-for-absent",
-            "{} is still needed: it stands in for a drive that does not answer or has failed a check. Do not \
-             erase it. Turn on your other computers, and plug in their drives",
+            "{} is still needed. It covers for a drive that is offline or has failed a check, so do not erase \
+             it. Turn on your other computers, and plug in their drives",
             public(&drive_name(node, local, &volume))
         )
     })

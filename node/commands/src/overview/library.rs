@@ -197,7 +197,7 @@ fn tell_of_trash(node: &Node, shoots: &mut [Arc<ShootDoc>]) {
         let bytes = units::bytes(bytes);
         let full_stop = if remedy.ends_with('.') { "" } else { "." };
         *remedy = notice!(
-            "{}{} The trash takes {}, which are freed in time (`{}`).",
+            "{}{} The trash takes {}, which will be freed later. To see it: {}.",
             *remedy,
             public(&full_stop),
             public(&bytes),

@@ -66,14 +66,14 @@ pub fn reason(sparse: &Sparse) -> String {
         Packing::Due => format!("{dead} of deleted files are being erased"),
         Packing::By(_) => format!("another studio erases {dead} of deleted files"),
         Packing::Spreading(_) => {
-            "its files are stored again without what was deleted, and the old copy goes once the new one is safe".into()
+            "the remaining files are being stored again, and the old copy is erased once the new one is safe".into()
         }
         Packing::Quarantine(left) => format!("it is erased after {}", units::about(Duration::from_millis(left))),
         Packing::Repair => "it is erased once the shoot is safe".into(),
-        Packing::Brake => "it is erased in the next days: a lot goes already".into(),
-        Packing::Room => "it is erased once a studio has some room to work with".into(),
-        Packing::Hours => "it is erased within the hours for copying".into(),
-        Packing::Silence => "it is erased once this computer has heard of the others".into(),
+        Packing::Brake => "it will be erased in the next few days, because a lot is being erased already".into(),
+        Packing::Room => "it will be erased once a studio has some free space".into(),
+        Packing::Hours => "it will be erased during the hours for copying".into(),
+        Packing::Silence => "it will be erased once this computer has reached the others".into(),
     }
 }
 

@@ -14,9 +14,9 @@ pub fn cut_off(node: &Node, id: &NodeId) -> Notice {
     let name = node.manifest().cut_off().remove(id).unwrap_or_default();
     notice!(
         "member-cut-off",
-        "{} is shut out, because the computer that had let it in was removed. If it is yours, its drives may have \
-             photos that your library lacks. Take no cards in there. Add its drives on a studio (`{}`), or read them with `{}`. \
-             Once that is done, or if it is not yours, run this on a studio: {}",
+        "{} is locked out, because the computer that invited it was removed. If it is yours, its drives may have \
+         photos that your library lacks. Do not import cards there. Add its drives on a studio: {}. Or read \
+         them directly: {}. When that is done, or if it is not yours, remove it on a studio: {}",
         public(&plain(name)),
         Step::AddVolume,
         Step::Salvage,
@@ -44,18 +44,17 @@ pub fn twins(node: &Node) -> impl Iterator<Item = Notice> {
                 ),
             ),
             Role::Vault => (
-                "can pass for that computer, though not read your photos",
+                "can impersonate that computer, but cannot read your photos",
                 notice!(
-                    "`{}` on a studio shuts both out; then invite it again, with a new \
-                         data folder",
+                    "remove it on a studio with `{}`, then invite it again with a new data folder",
                     Step::RemoveNode { node: name.clone() }
                 ),
             ),
         };
         Some(notice!(
             "home-copied",
-            "A COPY OF SAFELIGHT'S DATA FOLDER of {} was started elsewhere, last at {}. No photos are \
-             lost, and the copy stops by itself. But whoever has it {}. If you do not know who that is: {}",
+            "A copy of Safelight's data folder from {} was started elsewhere, last at {}. No photos are lost, \
+             and the copy stops automatically. But whoever has it {}. If you do not know who that is, {}",
             public(&whose),
             public(&seen),
             public(&can),
@@ -83,10 +82,11 @@ pub fn notices_given(node: &Node) -> Vec<Notice> {
         match node.condition(id)? {
             Condition::Retired if has_lost_folder => (now < end).then(|| notice!(
                 "host-gave-notice",
-                "{} has given notice, and your backup there is gone. If you miss any photos, ask its owner to look for that folder",
+                "{} has given notice, and your backup there is gone. If any photos are missing, ask its owner to \
+                 look for that folder",
                 name
             )),
-            Condition::Retired => (now < end && !has_successor(id)).then(|| notice!("host-gave-notice", "{} has given notice, and no longer has anything that your photos need. If you lack a place, ask its owner to take that back", name)),
+            Condition::Retired => (now < end && !has_successor(id)).then(|| notice!("host-gave-notice", "{} has given notice, and no longer holds anything that you need. If you still need that place, ask its owner to withdraw the notice", name)),
             _ if now >= end => Some(notice!(
                 "host-gave-notice",
                 "{} gave notice, which ended on {}. It may delete your photos at any time. If you need another place, add one: {}. If it no longer has them: {}",
@@ -94,7 +94,9 @@ pub fn notices_given(node: &Node) -> Vec<Notice> {
             )),
             _ => Some(notice!(
                 "host-gave-notice",
-                "{} has given notice, and may stop keeping your photos on {}. New cards and edits no longer go there. Your photos move by themselves if your other drives and places meet your rule without it. If not, add one now: {}",
+                "{} has given notice, and may stop keeping your photos on {}. New cards and edits are no longer \
+                 backed up there. Safelight moves the backup automatically if your other drives and places are \
+                 enough. If they are not, add a place now: {}",
                 name, public(&moment(&rfc3339(end))), Step::Invite
             )),
         }

@@ -36,7 +36,8 @@ pub fn steps(node: &Node, evidence: &Evidence, moves: &Moves) -> Vec<Notice> {
         if is_blocked_by(Cause::ChangesNotMoved) {
             steps.push(notice!(
                 "moving",
-                "Leave {} on, and do not wipe it yet: not all of its work is elsewhere. Its overview tells more",
+                "Leave {} on, and do not wipe it yet. Some of its work is not backed up anywhere else. Its \
+                 overview has the details",
                 old
             ));
         }
@@ -52,15 +53,17 @@ pub fn steps(node: &Node, evidence: &Evidence, moves: &Moves) -> Vec<Notice> {
         }
         steps.push(match &decision {
             Ok(_) => notice!(
-                "You may wipe {} now: all that Safelight protected there is backed up, and is here, too, unless you have removed or \
-                 forgotten it here. Its other files, and those that you left out, are not backed up{}",
+                "You may wipe {} now. Everything that Safelight protected there is backed up, and is on this \
+                 computer unless you removed it here. Its other files, and those that you excluded, are not \
+                 backed up{}",
                 old,
                 without_originals(evidence)
             )
             .coded(MAY_WIPE),
             Err(refusal) if refusal.has(Cause::HostsGuests) => notice!(
                 "moving",
-                "Your photos have left {}, but it kept backups for others. Wipe it only once it warns of none, and lists none of them: {}",
+                "Your photos have left {}, but it kept backups for others. Wipe it only when it lists no guests \
+                 and shows no warnings about them: {}",
                 old,
                 Step::Guests.there()
             ),

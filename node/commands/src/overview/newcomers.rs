@@ -33,12 +33,12 @@ pub fn waiting(node: &Node) -> Vec<Notice> {
     let sentence = |(invite, newcomer): (&Hash, &Newcomer)| {
         let rival = node.invited(invite).and_then(|state| state.rival.as_ref());
         let careful = rival.map(|(name, site)| {
-            format!(". Careful: {name} at {site} came with the same code and was refused, so somebody else has the code")
+            format!(". Warning: {name} at {site} tried to use the same code and was refused, so somebody else has the code")
         });
         notice!(
             "newcomer-waiting",
-            "{} at {} asks to become a studio, which can read every photo, and waits for your answer. Ask the people there \
-             for the short code on its screen, and {} {}. To refuse it: {}{}",
+            "{} at {} asks to become a studio, which can read every photo. Ask the people there for the short \
+             code on its screen, and {} {}. To refuse it: {}{}",
             public(&newcomer.name),
             public(&newcomer.site),
             terminal("type:", "choose"),

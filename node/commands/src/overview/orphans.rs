@@ -91,8 +91,8 @@ pub(crate) async fn warnings(engine: &Engine) -> Result<Vec<Notice>, Failure> {
     let warning = |Orphan { name, address, .. }| {
         notice!(
             "bucket-orphaned",
-            "The computer that looked after the bucket {} was removed. The bucket may hold work that is nowhere else, so do not \
-             delete it. Add it again: {}. If it is gone for good, give it up: {}",
+            "The computer that managed the bucket {} was removed. The bucket may hold the only copy of some \
+             work, so do not delete it. Add it again: {}. If it is gone for good, report it as lost: {}",
             public(&plain(&name)),
             Step::TakeBucket { address },
             Step::LostNode { node: name.clone() }

@@ -86,15 +86,15 @@ pub(crate) fn pressing(node: &Node) -> Vec<Notice> {
         match waiting {
             0 => notice!(
                 "inbox-filling",
-                "{} has taken in half as much as others keep before a studio accepts it. On a studio, look at it before \
-                 more has to wait: {}",
+                "Photos imported on {} are waiting for your approval. They have used half of the space for \
+                 unapproved photos. Review them on a studio: {}",
                 public(&who),
                 Step::Inbox
             ),
             _ => notice!(
                 "inbox-full",
-                "{} that {} took in are not protected before a studio accepts them. Keep those cards, and look at it on a \
-                 studio: {}",
+                "{} imported on {} are not protected until you accept them. Keep those cards, and review the \
+                 photos on a studio: {}",
                 public(&units::bytes(waiting)),
                 public(&who),
                 Step::Inbox

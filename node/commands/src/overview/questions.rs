@@ -122,7 +122,7 @@ fn replacement_question(
     };
     let new = node.drive_name(&replacement.added);
     let text =
-        format!("You added {new} while {old} was not answering. {meanwhile} Does the new one replace it?");
+        format!("You added {new} while {old} was offline. {meanwhile} Does the new one replace it?");
     Some(ReplacementQuestion { text, silent, computer })
 }
 
@@ -180,7 +180,8 @@ fn ask_about_namesake(node: &Node, vault: NodeId) -> Notice {
     let site = node.manifest().stands_at(&vault).map(|site| site.to_string()).unwrap_or_default();
     notice!(
         "same-place-name",
-        "{} calls its place {}, like yours, so it does not count as an off-site backup. If it is in another building, say so: {}",
+        "{} uses the same place name as you, {}, so it does not count as an off-site backup. If it is in another \
+         building, confirm that: {}",
         public(&node.name_of(&vault)),
         public(&site),
         Step::Moved { node: argument(node, &vault) }
@@ -197,7 +198,7 @@ fn expected_laptops(node: &Node) -> Vec<Notice> {
         if let Some(unexplained) = unexplained.get(&laptop) {
             return notice!(
                 "also-at-place",
-                "{} is a laptop, so it counts as being at your other places, too. To change that, {}",
+                "{} is a laptop, so it also counts as being at your other places. To change that, {}",
                 public(&unexplained.name),
                 laptop_answers(unexplained, &argument(node, &laptop))
             );

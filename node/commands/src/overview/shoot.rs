@@ -29,7 +29,7 @@ pub fn document(
             (explained.reason, (severity >= Severity::AtRisk).then_some(explained.remedy))
         }
         Some((Cause::CannotWrite, _)) => (
-            "this computer has no room to write down what it knows of it".into(),
+            "The disk with Safelight's data folder is too full to record this shoot's state.".into(),
             home.map(|home| format!("Free some room on the disk of {}.", home.path).into()),
         ),
         _ => (judgement.reason.clone(), judgement.remedy.as_ref().map(advise)),

@@ -56,7 +56,7 @@ pub fn offers(node: &Node, transfers: &[TransferDoc], timetable: &Timetable<'_>)
         (is_visitable && !has_carrier).then(|| {
             notice!(
                 "carry-a-drive",
-                "The upload to {} takes {}. Carrying a drive with {} of room there is faster. Plug one in here, and \
+                "The upload to {} takes {}. It is faster to carry a drive with {} free. Plug one in here, and \
                  add it for that place: {}",
                 public(&plain(site.name())),
                 public(&about(time)),
@@ -96,7 +96,8 @@ pub fn closed_hours(node: &Node, transfers: &[TransferDoc]) -> Vec<Notice> {
         Some(match own.as_ref().filter(|own| own.shared_with(&theirs).is_none()) {
             Some(own) => notice!(
                 "hours-apart",
-                "Nothing can be copied to {}: it copies at {} by your clock, and this computer at {}. Change the hours on one of them: {}",
+                "Nothing can be copied to {}. It copies at {} your time, and this computer copies at {}. Change \
+                 the hours on one of them: {}",
                 name,
                 public(&theirs),
                 public(own),
@@ -104,7 +105,7 @@ pub fn closed_hours(node: &Node, transfers: &[TransferDoc]) -> Vec<Notice> {
             ),
             None => notice!(
                 "hours-elsewhere",
-                "Copying to {} waits for its hours, which begin at {}",
+                "Copying to {} is scheduled to start at {}",
                 name,
                 public(&theirs.opens_at()?)
             ),
@@ -129,7 +130,8 @@ pub fn carriers_under_way(node: &Node) -> Vec<Notice> {
         let site = info.carried_to.as_ref().filter(|_| is_away && !node.is_leaving(&info.volume))?;
         Some(notice!(
             "carried-drive",
-            "{} last had a drive that carries photos to {}. If you have it, add it to the computer there: it may have what is missing",
+            "{} last had a drive that carries photos to {}. It may have the missing photos. If you have it, add \
+             it to the computer there",
             public(&plain(&node.name_of(&host))),
             public(&plain(site.name()))
         ))
@@ -142,8 +144,9 @@ pub fn unknown_cargo(node: &Node, volume: &VolumeId) -> Notice {
     let host = node.manifest().host_of(volume).map(|host| node.name_of(&host)).unwrap_or_default();
     notice!(
         "carried-unknown-work",
-        "The carried drive {} at {} holds work that your library has not heard of, and may be its only copy. Keep that \
-             drive. Turn on the computer that filled it; if that is gone, add the drive on your new studio",
+        "The carried drive {} at {} holds work that your library does not know about. It may be the only copy, \
+         so keep that drive. Turn on the computer that filled it. If that computer is gone, add the drive on \
+         your new studio",
         public(&volume.short()),
         public(&plain(&host))
     )
@@ -153,7 +156,7 @@ fn next_step(node: &Node, info: &VolumeInfo) -> Option<Notice> {
     let (volume, id) = (&info.volume, info.volume.short());
     let drive = public(&format!("The drive {id} for {}", plain(info.carried_to.as_ref()?.name())));
     let there = public(&match node.carries_everything(volume) {
-        true => "name it as one more drive when you recover",
+        true => "add it as an extra drive when you recover",
         false => "add it to the computer there",
     });
     let Some(cargo) = node.ledger().get(volume) else {
@@ -170,37 +173,37 @@ fn next_step(node: &Node, info: &VolumeInfo) -> Option<Notice> {
     Some(match (node.bound_for(volume), cargo.is_empty()) {
         _ if is_loading => {
             notice!(
-                "{} is being filled, with {} so far. Leave it plugged in, and the other computers on",
+                "{} is being filled, with {} so far. Leave it plugged in, and keep your other computers on",
                 drive,
                 size
             )
         }
-        (Some(_), true) => notice!("{} is empty: nothing that fits on it waits for that place", drive),
+        (Some(_), true) => notice!("{} is empty. No waiting photos for that place fit on it", drive),
         (Some(_), false) => {
             notice!(
                 "{} is ready with {}{}. Eject it with `{}`, take it along, and {}",
                 drive,
                 size,
-                public(&if wants_more { ", which is only a part: the rest does not fit" } else { "" }),
+                public(&if wants_more { ", which is only a part, because the rest does not fit" } else { "" }),
                 Step::EjectCarrier { id },
                 there
             )
         }
         (None, true) => {
             notice!(
-                "{} has been unloaded. To take it away again: `{}`, then `{}`",
+                "{} has been unloaded. To remove it, first retire it: {}. Then eject it: {}",
                 drive,
                 Step::RetireCarrier { id: id.clone() },
                 Step::EjectCarrier { id }
             )
         }
         (None, false) if node.connected().is_empty() => notice!(
-            "{} has arrived with {}. That counts once another of your computers is on and has checked it, so leave it here until then",
+            "{} has arrived with {}. Leave it here until another of your computers is online and has checked it",
             drive,
             size
         ),
         (None, false) => notice!(
-            "{} has arrived, and still holds {}. It can go once `{}` says that it is retired",
+            "{} has arrived, and still holds {}. You can remove it once it is retired: {}",
             drive,
             size,
             Step::RetireCarrier { id }

@@ -15,8 +15,8 @@ pub fn behind(nodes: &[NodeDoc]) -> Option<Notice> {
     let who = if rest.is_empty() { (*last).to_owned() } else { format!("{} and {last}", rest.join(", ")) };
     Some(notice!(
         "version-behind",
-        "Update Safelight on {}: {} already runs {}. Install the new version over the old one; photos, drives and \
-         settings stay as they are",
+        "Update Safelight on {}. {} already runs {}. Install the new version over the old one. Your photos, \
+         drives and settings are kept",
         public(&who),
         public(&of.name),
         public(&of.version.as_deref().unwrap_or_default())

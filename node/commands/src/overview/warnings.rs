@@ -59,8 +59,8 @@ fn removed(node: &Node) -> Option<Notice> {
     };
     Some(notice!(
         "removed",
-        "THIS COMPUTER WAS REMOVED from the library, {}. The others do not talk to it any more. What is on its \
-         drives is still there, and the recovery phrase opens it: {}. To belong again, it needs a \
+        "This computer was removed from the library, {}. Your other computers no longer connect to it. The \
+         backup on its drives is intact, and your recovery phrase can open it: {}. To join again, it needs a \
          new data folder and a new invite",
         public(&by),
         Step::Salvage
@@ -72,9 +72,9 @@ fn stranger(node: &Node) -> Option<Notice> {
     (!node.belongs() && !node.is_removed()).then(|| {
         notice!(
             "stranger",
-            "THIS COMPUTER DOES NOT BELONG TO THE LIBRARY any more: the one that had let it in was \
-             removed. What is on its drives is still there. To belong again, it needs a new data folder and \
-             a new invite; then add its drives: {}",
+            "This computer no longer belongs to the library. The computer that invited it was removed. The \
+             backup on its drives is intact. To join again, it needs a new data folder and a new invite. Then \
+             add its drives: {}",
             Step::AddVolume
         )
     })
@@ -85,9 +85,9 @@ pub fn unreadable(unreadable: &[Notice]) -> Option<Notice> {
     (!unreadable.is_empty()).then(|| {
         notice!(
             "unreadable",
-            "this computer could not read {}. Stored photos are not harmed, and no old version is thinned \
-             out for now. Check its disk, look over its settings and set again what is missing. Then go on \
-             with `{}`",
+            "This computer could not read {}. Stored photos are not harmed, and no old versions are removed for \
+             now. Check its disk, review its settings, and set again what is missing. Then confirm that you \
+             have checked them: {}",
             unreadable[1..].iter().fold(unreadable[0].clone(), |all, one| notice!("{}; {}", all, one)),
             Step::AcceptChanges
         )
@@ -99,9 +99,9 @@ fn given_up(node: &Node) -> Option<Notice> {
     (node.belongs() && node.manifest().is_lost(&node.id())).then(|| {
         notice!(
             "reported-lost",
-            "This computer was reported lost, so its drives do not count. They count again once another \
-             studio of yours reaches it. If none is left, recover the library into a new data folder, and \
-             name these drives"
+            "This computer was reported lost, so its drives do not count as backups. They count again once \
+             another of your studios reaches it. If none is left, recover the library into a new data folder, \
+             and add these drives"
         )
     })
 }
@@ -110,13 +110,12 @@ fn given_up(node: &Node) -> Option<Notice> {
 fn failing(node: &Node) -> impl Iterator<Item = Notice> {
     node.failing().map(|(volume, rolls)| {
         let what = match node.is_failing(&volume) {
-            true => "Its photos are copied to other drives",
-            false => "It may find them again by itself",
+            true => "Its photos are being copied to other drives",
+            false => "The next check may find them again",
         };
         notice!(
             "drive-failing",
-            "{} cannot show {} batches of photos that it says it has, so they do not count. \
-             {}. Have a look at that drive",
+            "{} failed a check of {} batches of photos. Those copies no longer count. {}. Check that drive for faults",
             public(&node.drive_name(&volume)),
             public(&rolls),
             public(&what)
@@ -131,9 +130,9 @@ pub fn aged(volumes: &[VolumeDoc]) -> Option<Notice> {
     let age = units::age(days);
     let which = match old.as_slice() {
         [one] => format!("{} at {} is {age} old", one.name, one.site),
-        several => format!("{} drives are to be replaced, the oldest is {age} old", several.len()),
+        several => format!("{} drives are due for replacement, and the oldest is {age} old", several.len()),
     };
-    Some(notice!("drive-old", "{}: plan its replacement. `{}` says how", public(&which), Step::Volumes))
+    Some(notice!("drive-old", "{}. Old drives fail more often, so plan its replacement: {}", public(&which), Step::Volumes))
 }
 
 /// Volumes that count and that nobody has read through for long. Buckets are only sampled.
@@ -151,7 +150,7 @@ fn scrubs(node: &Node, local: &Local, now: u64) -> Vec<Notice> {
             let span = humantime::format_duration(Duration::from_secs(age / 1000 / 3600 * 3600));
             notice!(
                 "scrub-overdue",
-                "{} was last checked {} ago. To check it now, on that computer: {}",
+                "{} was last checked {} ago. Check it on its own computer: {}",
                 public(&drive_name(node, local, &volume)),
                 public(&span),
                 Step::Verify.there()
@@ -171,14 +170,14 @@ fn stuck(node: &Node) -> Option<Notice> {
     (shards > 0 && !has_fault).then(|| match names.is_empty() {
         false => notice!(
             "repair-waiting",
-            "{} can only be copied to this computer once {} is on",
+            "{} of your backup can be copied to this computer only when {} is on",
             public(&what),
             public(&names.join(" or "))
         ),
         true => {
             notice!(
                 "pieces-missing",
-                "No known drive has {} of your photos. Look for missing drives, and plug them in",
+                "No known drive has {} of your backup. Look for missing drives, and plug them in",
                 public(&what)
             )
         }
@@ -201,7 +200,7 @@ pub fn clocks(node: &Node, now: u64) -> Vec<Notice> {
             if hours >= 48 { format!("{} days", hours / 24) } else { units::counted(hours, "hour", "hours") };
         notice!(
             "clock",
-            "The clock of {} is {} ahead of this computer's. Set the one that is wrong; no photo is at risk",
+            "The clock of {} is {} ahead of this computer's. No photo is at risk. Correct the clock that is wrong",
             public(&name),
             public(&span)
         )
@@ -225,7 +224,8 @@ pub fn full(node: &Node, local: &Local, volumes: &[VolumeDoc], verdict: Verdict)
             let grow = Step::GrowBucket { bucket: name.clone() };
             let full = notice!(
                 "bucket-full",
-                "The bucket {} has reached its capacity, so {} ({}) wait elsewhere. Nothing is lost. To allow more: {}",
+                "The bucket {} has reached its storage limit. Nothing is lost, but {} ({}) could not be stored \
+                 there. To raise the limit: {}",
                 public(&name),
                 public(&shards),
                 public(&bytes),
@@ -237,9 +237,8 @@ pub fn full(node: &Node, local: &Local, volumes: &[VolumeDoc], verdict: Verdict)
         }
         Some(notice!(
             "drive-full",
-            "{} is full, so {} ({}) wait elsewhere, and some shoots are less \
-             protected than you asked for. Nothing is lost. Free {} on that drive, or add another: \
-             `{}` says what helps",
+            "{} is full. Nothing is lost, but {} ({}) could not be stored there, so some shoots lack a backup. \
+             Free {} on that drive, or add another drive: {}",
             public(&drive_name(node, local, &id)),
             public(&shards),
             public(&bytes),
@@ -257,7 +256,7 @@ pub fn full(node: &Node, local: &Local, volumes: &[VolumeDoc], verdict: Verdict)
         .filter(|drive| verdict >= Verdict::AtRisk && drive.state == VolumeState::Full)
         .filter(|drive| drive.bucket.is_none() && drive.problem.is_none() && !named.contains(&drive.id))
         .map(|drive| {
-            notice!("drive-full", "{} is full. Free room on that drive, or add another", public(&drive.name))
+            notice!("drive-full", "{} is full. Free some space on that drive, or add another", public(&drive.name))
                 .offering(Step::Volumes)
         });
     turned_away.into_iter().filter_map(sentence).chain(passed_over).collect()
@@ -268,29 +267,30 @@ pub fn failed(engine: &Engine) -> Vec<Notice> {
     let sentence = |(id, (path, state)): (VolumeId, (PathBuf, State))| match state {
         State::Unavailable(why) if why.code() == DriveError::ERASED => Some(notice!(
             "drive-erased",
-            "{}: {}. If you can, put that folder back. If not, add the drive anew, and give up its old backup: {}",
+            "{}: {}. If you can, put that folder back. Otherwise add the drive again, and report its old backup \
+             as lost: {}",
             public(&path.display()),
             why.disclosed(),
             Step::LostVolume { id: id.short() }
         )),
         State::Unavailable(why) if engine.volumes.has_failed(&id) => Some(notice!(
             "drive-failed",
-            "{}: {}. What was on it is copied to other drives. If it will not come back: {}",
+            "{}: {}. Its backup is being rebuilt on your other drives. If it is gone for good: {}",
             public(&path.display()),
             why.disclosed(),
             Step::LostVolume { id: id.short() }
         )),
         State::Unavailable(why) if why.code() == DriveError::DISPLACED => Some(notice!(
             "drive-displaced",
-            "{}: {}, so yours counts as unplugged. If you have erased or replaced it, say so: {}",
+            "{}: {}, so your drive counts as unplugged. If you have erased or replaced it, report it as lost: {}",
             public(&path.display()),
             why.disclosed(),
             Step::LostVolume { id: id.short() }
         )),
         State::Open(open) if open.is_read_only() && !open.is_write_denied() => Some(notice!(
             "drive-read-only",
-            "The drive with {} is read-only, so it counts as full. What is on it can still be read. Unless you made it so, \
-             it may be failing: have your system check it",
+            "The drive with {} is read-only. Its backup can still be read, but nothing can be added. Unless you \
+             made it read-only, it may be failing, so check it with your system's disk tool",
             public(&path.display())
         )),
         _ => None,
@@ -307,7 +307,7 @@ pub fn coming(engine: &Engine) -> Vec<Notice> {
         let place = open.dir().display();
         let text = notice!(
             "drive-being-read",
-            "{} ({}) on the drive at {} are still to be checked; then they count",
+            "Safelight is still checking {} ({}) on the drive at {}. They count as a backup once that is done",
             public(&left),
             public(&bytes),
             public(&place)
@@ -326,8 +326,8 @@ pub fn unconfirmed(engine: &Engine, nodes: &[NodeDoc], buckets: &[BucketDoc]) ->
         .map(|node| {
             notice!(
                 "drives-unconfirmed",
-                "{} cannot report on its drives, so they count for no card. The disk with its data folder may \
-                 be full. Look on that computer: {}",
+                "{} cannot report on its drives. Until it can, they do not make a card safe to format. The disk \
+                 with its data folder may be full. Check that computer: {}",
                 public(&units::plain(&node.name)),
                 Step::Status.there()
             )
@@ -342,10 +342,10 @@ pub fn gone_for_good(nodes: &[NodeDoc], silent: &[SilentDoc], shoots: &[Arc<Shoo
     is_stuck.then(|| {
         notice!(
             "files-lost",
-            "Some files cannot be read without a lost computer. A restore of their shoot with `{}` names \
-             them, and brings back the others. If none of its drives survived, take those files in again \
-             from their cards. Before you delete any from the shoot, try `{}` with all remaining backup drives. It also \
-             reads damaged pieces, and may rescue most of the files",
+            "Some files cannot be read without a lost computer. To see which, and to get the others back, \
+             restore their shoot: {}. If none of that computer's drives survived, import those files again from \
+             their cards. Before you delete any from the shoot, try to rescue them from all remaining backup \
+             drives: {}. That also reads damaged pieces, and may save most of the files",
             Step::Restore,
             Step::SalvageDrives
         )

@@ -177,12 +177,12 @@ fn helps(topology: &Topology, rule: &Rule, rolls: BTreeMap<RollId, RollView>) ->
     let (rolls, rates): (Vec<RollView>, _) = (rolls.into_values().collect(), LossRates::default());
     let standing = evaluate(topology, rule, &rolls);
     if !standing.readable {
-        return "turn on your computers and plug in all drives: what is missing is on them".into();
+        return "turn on your computers and plug in all drives, because the missing photos are on them".into();
     }
     if can_meet(topology, rule, &rates, &rolls, &standing) {
         return match topology.volumes().iter().any(|view| view.role == Role::Studio) {
             true => "free some room on your drives, or add one".into(),
-            false => notice!("turn on a studio, or make one from the recovery phrase: {}", Step::Recover),
+            false => notice!("turn on a studio, or set one up with the recovery phrase: {}", Step::Recover),
         };
     }
     remedy(topology, rule, &rates, &rolls, &standing)

@@ -254,13 +254,13 @@ fn volumes_of(
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum PlanError {
-    #[error("there is no folder {path} here to look at")]
+    #[error("there is no folder {path} on this computer")]
     NoFolder { path: String, command: Notice },
-    #[error("{path} cannot be looked at: {reason}")]
+    #[error("{path} cannot be read: {reason}")]
     Unreadable { path: String, reason: String },
-    #[error("{path} belongs to a library already")]
+    #[error("{path} already belongs to a library")]
     IsADriveAlready { path: String },
-    #[error("more than {most} drives cannot be added in one question")]
+    #[error("one plan can add up to {most} drives")]
     TooMany { most: usize },
     #[error("this computer has no place yet")]
     NoPlaceYet,
@@ -269,7 +269,7 @@ pub enum PlanError {
 impl Explain for PlanError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::NoFolder { command, .. } => notice!("say what it would be: {}", command),
+            Self::NoFolder { command, .. } => notice!("describe the drive: {}", command),
             Self::Unreadable { .. } => "check that its drive is plugged in".into(),
             Self::IsADriveAlready { .. } => Step::Volumes.into(),
             Self::NoPlaceYet => notice!("name one{}", terminal(" with --site", "")),

@@ -72,8 +72,8 @@ impl FromBucket {
             let later_bytes = later.fold(0u64, |sum, object| sum.saturating_add(object.bytes));
             if later_bytes > 0 {
                 reporter.notice(notice!(
-                    "Left out: {} that came into the bucket after that time. Check that your last shoots \
-                     are back. If not, download the bucket with rclone now and run: {}",
+                    "Skipped {} that were added to the bucket after that time. Check that your latest shoots are \
+                     back. If they are not, download the bucket with rclone now. To extract them: {}",
                     public(&bytes(later_bytes)),
                     Step::SalvageDrives
                 ));
@@ -82,8 +82,8 @@ impl FromBucket {
         } else if let Some((from, _)) = marker.as_ref().and_then(|marker| marker.ignored) {
             // Anybody with the keys can write a marker, so it never makes a recovery leave something out.
             reporter.notice(notice!(
-                "An earlier recovery went back to {}. This one also reads what came after. If a stolen studio is \
-                 not removed yet, do that next: {}",
+                "An earlier recovery went back to {}. This one also reads later changes. If a stolen studio is \
+                 not removed yet, remove it next: {}",
                 public(&AsOf(from).local()),
                 Step::RemoveStudio
             ));
@@ -91,7 +91,7 @@ impl FromBucket {
         let found = match records::read(&client, &listed, library, &phrase.reading_key(), reporter).await {
             Err(BucketError::NoLibrary) if ignored.is_some() && last_node.is_some() => {
                 return Err(Failure::new(
-                    "the bucket has your library, but nothing of it from before that time",
+                    "the bucket has your library, but nothing from before that time",
                 )
                 .next("choose a later time"));
             }
@@ -103,9 +103,9 @@ impl FromBucket {
         records::read_catalogs(&client, &listed, &named, &catalogs, reporter).await?;
         if found.unknown_shards > 0 {
             reporter.notice(notice!(
-                "No record names {} in the bucket. That may be erased photos, or work of a computer that \
-                 you removed. Do not delete the bucket before you know: download the bucket with rclone and \
-                 run: {}",
+                "The bucket has {} that your library does not list. That may be erased photos, or work from a \
+                 computer that you removed. Do not delete the bucket until you know. Download it with rclone. \
+                 To extract that work: {}",
                 public(&counted(found.unknown_shards as u64, "piece", "pieces")),
                 Step::SalvageDrives
             ));
@@ -147,8 +147,8 @@ impl Opened {
             });
             if let Some((tender, name)) = tender.await? {
                 reporter.notice(notice!(
-                    "{} answers, so the bucket stays with it. If this computer is to look after the bucket instead, \
-                     once Safelight runs here: {}",
+                    "{} is online, so it keeps managing the bucket. To manage the bucket from this computer once \
+                     Safelight runs here: {}",
                     public(&plain(&name)),
                     Step::TakeBucket { address: access.address.to_string() }
                 ));

@@ -11,7 +11,8 @@ pub enum RecoverError {
     #[error("{reason}")]
     NoWayIn { reason: String },
     #[error(
-        "no computer of your library was found near by, so this needs the address of one that survived; nothing was made"
+        "no computer of your library was found on this network. Enter the address of one that survived; nothing \
+         was created"
     )]
     NoPeer,
     #[error("{reason}")]
@@ -20,7 +21,7 @@ pub enum RecoverError {
         "the computer at that address does not belong to the library of this phrase, or was removed with it"
     )]
     OtherLibrary,
-    #[error("the surviving computer let this one in, and then fell silent")]
+    #[error("the surviving computer admitted this one, and then stopped answering")]
     FellSilent,
     #[error("{path}: {reason}")]
     Target { path: String, reason: String },
@@ -30,13 +31,15 @@ impl Explain for RecoverError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NoWayIn { .. } => notice!(
-                "check the phrase and the address; any computer of the library that still runs will do. If you are a guest there, ask for the address in its list of guests. Without any computer, `{}` reads the photos from the drives themselves",
+                "check the phrase and the address. Any running computer of the library will do. If you are a \
+                 guest there, ask your host for the address in their list of guests. If no computer is left, \
+                 read the photos directly from the drives: {}",
                 Step::SalvageDrives
             ),
             Self::NoPeer => Step::RecoverFromPeer.into(),
             Self::BadAddress { .. } => notice!("`{}` and the recovery kit list addresses", Step::Nodes),
             Self::FellSilent => notice!("this computer is ready: {}, then {}", Step::Run, Step::RestoreAll),
-            Self::Target { .. } => "name another folder to put the photos into".into(),
+            Self::Target { .. } => "choose another folder for the photos".into(),
             _ => return None,
         })
     }

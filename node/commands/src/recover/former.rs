@@ -52,7 +52,7 @@ pub(super) async fn advise_on_silent(
         };
         reporter.notice(
             notice!(
-                "{} at {} does not answer. If it is {}, run next: {}",
+                "{} at {} does not answer. If it is {}: {}",
                 public(&node.name),
                 public(&node.site),
                 public(&fate),

@@ -27,7 +27,7 @@ impl NewHome {
     ) -> Result<Self, Failure> {
         if let Ok(home) = Home::open(dir) {
             let next =
-                notice!("stop it first, unless `{}` says that the recovery goes on by itself", Step::Status);
+                notice!("stop it first, unless `{}` says that the recovery is running", Step::Status);
             let (lock, database) =
                 (home.lock().map_err(|error| Failure::from(error).next(next))?, home.database());
             let recovered = blocking(move || {
@@ -36,7 +36,7 @@ impl NewHome {
             if let Some(identity) =
                 recovered.await.filter(|it| it.library == phrase.library() && it.name == plan.name)
             {
-                reporter.notice("Going on with the earlier recovery.");
+                reporter.notice("Continuing the earlier recovery.");
                 let plan = NodePlan { site: identity.site.clone(), ..plan };
                 return Ok(Self { secret: identity.secret, plan, earlier: Some((home, lock)) });
             }

@@ -35,8 +35,8 @@ const UNSAVED_ANSWERS_MS: u64 = 15 * 60_000;
 /// A job whose folder is not there is dropped when it is this old.
 const AWAITED_FOR_MS: u64 = 90 * 86_400_000;
 const LOOK: Duration = Duration::from_secs(1);
-pub(crate) const LOOKING: &str = "looking at what is there";
-pub(crate) const WAITS_FOR_FOLDER: &str = "it waits for that folder. Plug in its drive";
+pub(crate) const LOOKING: &str = "checking which files are already there";
+pub(crate) const WAITS_FOR_FOLDER: &str = "waiting for that folder. Plug in its drive";
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Request {
@@ -80,7 +80,7 @@ impl Request {
                 "the drive that had {} is not there; your photos are not harmed",
                 earlier.shown_folder()
             );
-            return Err(Failure::new(away).next("plug it in and try again, or name another folder"));
+            return Err(Failure::new(away).next("plug it in and try again, or choose another folder"));
         }
         announce(engine, disk, reporter).await?;
         if matches!(self, Self::Shoots { .. }) {
@@ -89,8 +89,9 @@ impl Request {
                 tracing::warn!(%failure, "the folder of the plain copy is not written down");
             }
             reporter.notice(notice!(
-                "This makes a plain copy, shoot by shoot, and edits in it are not backed up. For your folders and catalogs \
-                 as they were, choose another, empty folder afterwards with `{}`, and fill it with `{}`.",
+                "This makes a plain copy, one folder for each shoot. Edits in that copy are not backed up. Your \
+                 own folders and catalogs are restored separately: the recovery plan does that. To restore only \
+                 a working folder, choose an empty folder with `{}`, and fill it with `{}`.",
                 Step::WorkingFolder,
                 Step::RestoreWorking
             ));
@@ -146,7 +147,7 @@ async fn announce(engine: &Arc<Engine>, disk: Option<Space>, reporter: &Reporter
     reporter.notice(format!("Your photos take up to {}{free}. {cost}.", bytes(size)));
     if disk.is_some_and(|disk| disk.free < size) {
         reporter
-            .notice("Unless some of them are there already, they may not all fit. The newest come first.");
+            .notice("They may not all fit, unless some are there already. The newest are restored first.");
     }
     Ok(())
 }

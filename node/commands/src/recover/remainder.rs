@@ -46,8 +46,8 @@ pub(crate) fn warning(store: &Store) -> Option<Notice> {
     (is_recent(store) && !last.is_finished && TakeoverDoc::last(store).is_none()).then(|| {
         notice!(
             "recovery-interrupted",
-            "The recovery was interrupted, so the folders of your old studio are not backed up here yet. \
-             Take over its set-up with `{}`, and bring your photos back with `{}`",
+            "The recovery was interrupted, so your old studio's folders are not backed up here yet. Take over \
+             its settings: {}. Then restore your photos: {}",
             Step::Takeover,
             Step::RestoreAll
         )

@@ -127,13 +127,13 @@ fn authoritys_admission(
 fn let_in_again(members: &Members, node: NodeId) -> Notice {
     match members.removed_by(&node) {
         Some(by) => notice!(
-            "The studio {} had removed this computer from your library. With your phrase it belongs again. If \
-             that studio was stolen, shut it out next: {}",
+            "The studio {} had removed this computer from your library. Your phrase has added it again. If that \
+             studio was stolen, remove it next: {}",
             public(&by.short()),
             Step::RemoveStolen { id: by.short() }
         ),
         None => {
-            notice!("The computer that had let this one in was removed. With your phrase it belongs again.")
+            notice!("The computer that invited this one was removed. Your phrase has added this one again.")
         }
     }
 }

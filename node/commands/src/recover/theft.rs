@@ -51,18 +51,18 @@ fn deleted(node: &Node, moved: impl Fn(&RollId) -> u64) -> Option<u64> {
 pub(super) fn for_the_rest(deleted: Option<u64>) -> Notice {
     let what = match deleted {
         Some(files) => {
-            notice!("{} had been deleted, and did not come back", public(&counted(files, "file", "files")))
+            notice!("{} had been deleted, and were not restored", public(&counted(files, "file", "files")))
         }
         None => notice!(
-            "Not all files came back. Turn your other computers on and plug their drives in, then `{}` and `{}`",
+            "Some files were not restored. Turn on your other computers and plug in their drives. Then run `{}` \
+             and `{}`",
             Step::Run,
             Step::RestoreAll
         ),
     };
     notice!(
-        "{}. If a thief may have been at one of your studios: start this computer with `{}`, shut that studio out with \
-         `{}`, which undoes what was deleted and changed there, and then bring back the rest with \
-         `{}`",
+        "{}. If a thief may have used one of your studios, start this computer with `{}`. Remove that studio \
+         with `{}`, which undoes its deletions and changes. Then restore the rest with `{}`",
         what,
         Step::Run,
         Step::RemoveStudio,
@@ -129,8 +129,8 @@ async fn bring_back(
     if !stolen && members_have_everything(engine).await? {
         for (node, site) in &removed {
             reporter.notice(notice!(
-                "The computer {} at {} was removed, and stays shut out: no photo needs it. If a thief at \
-                 your studio removed it, this undoes that: {}",
+                "The computer {} at {} was removed. No photo needs it, so it stays removed. If a thief at your \
+                 studio removed it, remove the thief's computer to undo that: {}",
                 public(&node.short()),
                 public(&site),
                 Step::RemoveStudio
@@ -140,8 +140,8 @@ async fn bring_back(
     }
     for (node, site) in &removed {
         reporter.notice(notice!(
-            "A studio had removed the computer {} at {}. It belongs to your library again, because some \
-             photos may be there alone. If it was stolen, shut it out next: {}",
+            "A studio had removed the computer {} at {}. It belongs to your library again, because it may have \
+             the only copy of some photos. If it was stolen, remove it next: {}",
             public(&node.short()),
             public(&site),
             Step::RemoveStolen { id: node.short() }
@@ -157,7 +157,7 @@ async fn bring_back(
         if engine.core.ask(move |node| nodes.iter().all(|id| node.has_synced_with(id))).await? {
             break;
         }
-        let phase = "calling the computers that had been shut out".into();
+        let phase = "contacting the computers that had been removed".into();
         reporter.progress(Progress { phase, ..Progress::default() });
         tokio::time::sleep(LOOK).await;
     }

@@ -157,12 +157,12 @@ impl RecoveryDoc {
         );
         if !self.gives_up.is_empty() {
             lines.push(format!(
-                "Safelight stops waiting for {}, and rebuilds the backup from your other places.",
+                "Safelight reports {} as lost, and rebuilds the backup from your other places.",
                 names(&self.gives_up)
             ));
         }
         if !self.waits_for.is_empty() {
-            lines.push(format!("Not answering, and kept in your library: {}.", names(&self.waits_for)));
+            lines.push(format!("These are offline, and stay in your library: {}.", names(&self.waits_for)));
         }
         if self.download_bytes > 0 {
             lines.push(format!(
@@ -241,8 +241,8 @@ impl FolderDoc {
                 )
             }
             FolderState::NoDrive => format!(
-                "{size}. Its drive is not here. It comes back when you plug in a drive of the same name, where your catalog \
-                 finds the photos."
+                "{size}. Its drive is not plugged in. Plug in a drive with the same name, so that your catalog \
+                 finds the photos, and the restore starts."
             ),
         }
     }
@@ -262,8 +262,8 @@ impl FolderDoc {
             ),
             FolderState::NoRoom if self.is_protected => notice!(
                 "recovery-needs-room",
-                "There is not enough room to restore {}. Free {} on its drive, and the restore starts by itself. Or make a copy \
-                 on another drive: {}",
+                "There is not enough room to restore {}. Free {} on its drive, and the restore starts \
+                 automatically. Or make a copy on another drive: {}",
                 to,
                 public(&bytes(self.lacking_bytes)),
                 Step::RestoreAll
@@ -277,7 +277,7 @@ impl FolderDoc {
             ),
             FolderState::Planned if self.is_protected => notice!(
                 "recovery-incomplete",
-                "{} not come back to {}. To see why, and to try again: {}",
+                "{} not been restored to {}. To see why, and to try again: {}",
                 public(&counted(self.missing_files, "file has", "files have")),
                 to,
                 Step::RefillFolder { path: safelight_common::units::quoted(to.as_ref()) }
@@ -297,7 +297,7 @@ fn obstacles(app: &App, survey: &Survey, status: &StatusDoc, lacks_shards: bool)
         survey.predecessor().filter(|old| !old.has_left && thefts.contains_key(&old.id.to_string()))
     {
         all.push(notice!(
-            "Shut the stolen computer out, which also undoes what was deleted there: {}",
+            "Remove the stolen computer, which also undoes its deletions: {}",
             Step::RemoveStolen { id: old.id.short() }
         ));
     }
@@ -308,11 +308,12 @@ fn obstacles(app: &App, survey: &Survey, status: &StatusDoc, lacks_shards: bool)
     let is_reading_a_bucket = app.engine.buckets().iter().any(|(_, tended)| tended.is_surveying());
     if is_reading_a_bucket && !unreadable.is_empty() {
         all.push(notice!(
-            "Safelight is still reading your bucket, so some shoots look out of reach for now."
+            "Safelight is still reading your bucket. Until it has finished, some shoots appear to be unavailable."
         ));
     } else if !lacks_shards && !unreadable.is_empty() {
         all.push(notice!(
-            "Safelight is still checking the pieces at your other places, so some shoots look out of reach for now."
+            "Safelight is still checking your other places. Until it has finished, some shoots appear to be \
+             unavailable."
         ));
     } else if let Some(first) = unreadable.first() {
         let names = Vec::from_iter(unreadable.iter().filter_map(|shoot| shoot.name.clone()));
@@ -324,11 +325,12 @@ fn obstacles(app: &App, survey: &Survey, status: &StatusDoc, lacks_shards: bool)
         let remedy = match first.remedy.clone() {
             Some(remedy) if is_a_drive_missing || !survey.plan.waits_for.is_empty() => remedy,
             _ => notice!(
-                "If a backup drive has survived, add it. Otherwise take those photos in again from their cards."
+                "If a backup drive has survived, add it. Otherwise import those photos again from their cards. \
+                 Keep all drives: the rescue of photos from drives also reads damaged data."
             ),
         };
         all.push(notice!(
-            "Not all of {} can come back now: too few pieces are on the drives that answer. {}",
+            "Not all of {} can be restored now, because too many drives are offline or damaged. {}",
             sample(&names),
             remedy
         ));
@@ -341,7 +343,7 @@ pub(super) fn question_on_silence(survey: &Survey) -> Option<Notice> {
     let old = survey.predecessor().filter(|old| old.is_awaited())?;
     Some(notice!(
         "recovery-predecessor-silent",
-        "{} does not answer. If it is gone for good, rebuild your backup without it: {}",
+        "{} is offline. If it is gone for good, rebuild your backup without it: {}",
         public(&plain(&old.name)),
         Step::Replace { node: old.id.short() }
     ))

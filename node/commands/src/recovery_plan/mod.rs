@@ -137,11 +137,11 @@ async fn confirm(app: &Arc<App>, survey: &Survey, mut answers: Answers) -> Resul
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum PlanError {
-    #[error("it is not clear which computer this one replaces; nothing was changed")]
+    #[error("Safelight cannot tell which computer this one replaces; nothing was changed")]
     UndecidedPredecessor,
     #[error("the old computer had no folder {path}; nothing was changed")]
     NoSuchFolder { path: String },
-    #[error("each folder needs a full path of its own, and {path} is none; nothing was changed")]
+    #[error("each folder needs its own full path, so {path} cannot be used; nothing was changed")]
     UnusableDestination { path: String },
     #[error("the drive with {path} needs {lacking} more free space; nothing was changed")]
     DestinationFull { path: String, lacking: String },

@@ -267,8 +267,8 @@ fn invitation(app: &App, survey: &Survey, folders: &[FolderDoc]) -> Option<Notic
     if matches!(survey.plan.replaces, Predecessor::Unclear(_)) && is_recovered(&app.engine.store) {
         return Some(notice!(
             "recovery-undecided",
-            "Your old computer's folders and settings are not back yet, because several computers do not answer. Say which \
-             of them this one replaces: {}",
+            "Your old computer's folders are not back yet. Several computers are offline, so choose the one that \
+             this computer replaces: {}",
             Step::Takeover
         ));
     }
@@ -290,7 +290,7 @@ async fn note_on_room(app: &App, reserved: u64) -> Result<Option<Notice>, Failur
     Ok(is_short.then(|| {
         notice!(
             "room-reserved",
-            "{} on this computer are kept free for your folders, and are not used for the backup.",
+            "Safelight keeps {} on this computer free for your folders. That space is not used for the backup.",
             public(&bytes(reserved))
         )
     }))

@@ -76,8 +76,8 @@ pub fn describe(
     let names: BTreeSet<String> = buckets.iter().map(|bucket| node.name_of(bucket)).collect();
     can.extend(names.iter().map(|name| {
         notice!(
-            "erase what is not locked in the bucket {}, until you delete its keys at the provider. Make new \
-         ones, and add the bucket again with those",
+            "erase unlocked files in the bucket {}, until you delete its keys at the provider. Create new keys, \
+             and add the bucket again with them",
             public(&name)
         )
     }));
@@ -209,17 +209,16 @@ fn on_volumes_of(node: &Node, id: &NodeId) -> (u64, u64) {
 fn plainly(role: Role, holds: &str) -> (Vec<Notice>, Vec<Notice>) {
     let can = match role {
         Role::Vault => vec![
-            notice!("keep {}, which it cannot read: the key was never on it", public(&holds)),
-            "see how much is in the library and when it came, and the names and addresses of your computers"
+            notice!("keep {}, but not read them, because it never had the key", public(&holds)),
+            "see how large the library is, when files were added, and the names and addresses of your computers"
                 .into(),
         ],
         Role::Studio => vec![
             notice!(
-                "read the photos on its drives ({}) and every list of files: the library's reading key is on \
-                 it, and nothing takes that back",
+                "read the photos on its drives ({}) and all file names, because it has the library's reading key",
                 public(&holds)
             ),
-            "read other drives of yours that they get hold of, such as a vault's".into(),
+            "read any other backup drive of yours that they obtain".into(),
             notice!(
                 "use the client links and sign-ins of all your studios, until you end them with `{}`",
                 Step::Lockout
@@ -227,11 +226,11 @@ fn plainly(role: Role, holds: &str) -> (Vec<Notice>, Vec<Notice>) {
         ],
     };
     let mut cannot = vec![
-        "read, change or delete anything on your other computers: they do not talk to it any more".into(),
-        "come back: its key is refused for good".into(),
+        "read, change or delete anything on your other computers".into(),
+        "rejoin your library, because its key is blocked for good".into(),
     ];
     if role == Role::Studio {
-        cannot.push("take over the library or let anybody in: the recovery phrase is not on it".into());
+        cannot.push("take over the library or invite other computers, because it does not have the recovery phrase".into());
     }
     (can, cannot)
 }

@@ -65,14 +65,14 @@ pub struct RemovalDoc {
 impl RemovalDoc {
     /// What may go with a studio because this computer has not heard of it, and how to keep that.
     pub fn unheard(&self) -> Vec<&'static str> {
-        let vaults = "A vault that it let in, and that this computer has not heard of, is shut out too. Its drives may have photos \
-                      that your library lacks. The status names it once it calls one of your computers.";
+        let vaults = "Any vault that it invited without this computer's knowledge is locked out too. Such a \
+         vault may have photos that your library lacks. Safelight tells you when one tries to connect.";
         let changes = if self.preview {
-            "Some computers have not answered, and may know of its last changes to folders and the trash. Turn them on first if \
-             you can, or those changes are left out."
+            "Some computers are offline, and may have its last changes to folders and the trash. Turn them on \
+             first if you can. Otherwise those changes are skipped."
         } else {
-            "Some computers have not answered, so its last changes to folders and the trash may be left out. Look through the \
-             trash, and get its latest edits by restoring their shoots."
+            "Some computers are offline, so its last changes to folders and the trash may be missing. Check the \
+             trash, and restore its shoots to get its latest edits."
         };
         let told = [(self.removed.role == "studio", vaults), (self.may_miss_changes, changes)];
         told.into_iter().filter_map(|(applies, text)| applies.then_some(text)).collect()

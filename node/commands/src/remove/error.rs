@@ -9,15 +9,15 @@ use serde::Serialize;
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum RemoveError {
-    #[error("{node} may open or admit others, so removing it needs the recovery phrase; nothing was changed")]
+    #[error("{node} can read photos or invite computers, so removing it needs the recovery phrase; nothing was changed")]
     NeedsPhrase { node: String, command: Notice },
     #[error("this computer may not remove others without the recovery phrase; nothing was changed")]
     MayNot { command: Notice },
-    #[error("that computer was removed before")]
+    #[error("that computer was already removed")]
     RemovedBefore,
     #[error("a computer cannot remove itself; nothing was changed")]
     ItIsThisOne,
-    #[error("it had neither let in nor removed one computer called '{name}'; nothing was changed")]
+    #[error("it did not invite or remove exactly one computer called '{name}'; nothing was changed")]
     NotConcerned { name: String },
 }
 
@@ -34,7 +34,7 @@ impl Explain for RemoveError {
             Self::NeedsPhrase { command, .. } | Self::MayNot { command } => command.clone(),
             Self::RemovedBefore => Step::Nodes.into(),
             Self::ItIsThisOne => notice!(
-                "remove it on another studio; to give this computer away, empty it first with `{}`",
+                "remove it on another studio. To give this computer away, retire it first: {}",
                 Step::Retire
             ),
             Self::NotConcerned { .. } => notice!("give the id that `{}` lists", Step::Nodes),

@@ -87,7 +87,7 @@ impl Action for Remove {
         document.preview = preview;
         document.needs_phrase = needs_phrase || !delegate;
         if has_deliveries(&app.engine, id).await {
-            document.can.push("serve the deliveries that you left there to whoever has their links, also links that you end".into());
+            document.can.push("serve the deliveries that you stored there to anybody with their links, even links that you end".into());
         }
         if !preview {
             // A full disk must not keep a thief in the library.

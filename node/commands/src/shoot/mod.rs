@@ -41,7 +41,7 @@ use crate::{landing, links};
 
 /// What people are told of a move that is pending.
 const IN_BOTH: &str =
-    "The old shoot shows them, too, until your other places have stored the change. That finishes by itself.";
+    "They also appear in the old shoot until your other places have stored the change. That happens automatically.";
 
 /// Between two looks whether a move can be finished.
 const ROUND: Duration = Duration::from_millis(250);

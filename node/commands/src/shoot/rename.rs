@@ -56,7 +56,7 @@ pub async fn by_journal(
         .await?;
     if !behind.is_empty() {
         reporter.notice(format!(
-            "Renaming takes longer while {} is away or runs an earlier Safelight.",
+            "Renaming takes longer while {} is offline or runs an older Safelight.",
             behind.join(" or ")
         ));
     }

@@ -40,7 +40,7 @@ pub async fn take(
     }
     if !out.is_empty() {
         done.to_do.push(notice!(
-            "access for {} had been ended, and stays so. To give it again: `{}`",
+            "access for {} had been ended, and was not restored. To give access again: {}",
             names(&out),
             Step::People
         ));
@@ -95,7 +95,7 @@ pub async fn after_theft(heir: Heir<'_>, parts: &Parts) -> Result<Vec<Notice>, F
         (
             ended > 0,
             notice!(
-                "{} ended, since a thief may know them. Send new ones",
+                "{} ended, because a thief may know them. Send new ones",
                 public(&counted(ended as u64, "client link has", "client links have"))
             ),
         ),
@@ -106,7 +106,7 @@ pub async fn after_theft(heir: Heir<'_>, parts: &Parts) -> Result<Vec<Notice>, F
         (
             had_alerts && !heir.notifier.has_ways(),
             notice!(
-                "alerts are off. Change the passwords and topics that they used, then set them up again: `{}`",
+                "alerts are off. Change their passwords and topics, then set them up again: {}",
                 Step::AddAlert
             ),
         ),

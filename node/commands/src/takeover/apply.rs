@@ -72,7 +72,7 @@ async fn working(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Re
     } else if working_folder(&library.engine.store).is_none() {
         let advice = notice!(
             "folder-unwatched",
-            "the working folder was {}. Say where it is to be here with `{}`; then `{}` puts every file back at its path",
+            "the working folder was {}. Choose its location on this computer: {}. Then restore its files: {}",
             plain(path),
             Step::WorkingFolder,
             Step::RestoreWorking
@@ -85,7 +85,7 @@ async fn working(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Re
         }
         span => done.to_do.extend(span.map(|span| {
             notice!(
-                "recent shoots were kept in the working folder for {}. Once there is one: `{}`",
+                "recent shoots were kept in the working folder for {}. Once you have a working folder: {}",
                 public(&span),
                 Step::Setting { key: KEEP_LOCAL.into() }
             )
@@ -132,15 +132,14 @@ async fn watched(
             }
             _ => done.to_do.push(notice!(
                 "folder-unwatched",
-                "the watched folder {} was not found here. `{}` lists it among the folders that can \
-                 come back; then watch it again with `{}`",
+                "the watched folder {} was not found here. Restore it from its history: {}. Then watch it again: {}",
                 plain(&former.path),
                 Step::History,
                 former.step()
             )),
         }
     }
-    let told = "taking in cards when they are plugged in";
+    let told = "importing cards when they are plugged in";
     let cards = cards.filter(|_| taken.admit(("cards", ""), own.cards.is_some(), told.into(), done));
     WatchSettings::change(&library.watches, &library.engine.store, |own| {
         found.retain(|folder| own.folders.iter().all(|known| known.path != folder.path));
@@ -189,7 +188,7 @@ async fn pages(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Resu
             || (is_file && !exists(&PathBuf::from(value), Path::is_file).await)
         {
             done.to_do.push(notice!(
-                "{} is not on this computer. Bring it here and name it with `{}`",
+                "{} is not on this computer. Copy it here, and set its path: {}",
                 public(&plain(value)),
                 Step::Setting { key: setting.key.into() }
             ));
@@ -201,7 +200,7 @@ async fn pages(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Resu
         set_unless_set(library, key, parts.text(key)).await?;
     }
     done.taken.extend(taken.contains(&web::GATEWAY).then(|| "the gateway for clients".to_owned()));
-    done.taken.extend(taken.iter().any(|key| *key != web::GATEWAY).then(|| "how the pages are reached from other devices. Give this computer the name or address that the old one had".to_owned()));
+    done.taken.extend(taken.iter().any(|key| *key != web::GATEWAY).then(|| "access from other devices. Give this computer the name or address that the old one had".to_owned()));
     Ok(())
 }
 
@@ -230,7 +229,7 @@ pub async fn alerts(heir: Heir<'_>, parts: &Parts, mut taken: Option<&mut Taken>
             ));
         } else {
             done.to_do.push(notice!(
-                "alerts by {} stay off. To have them again: `{}`",
+                "alerts by {} are off. To turn them on again: {}",
                 public(&shown),
                 Step::AddAlert
             ));

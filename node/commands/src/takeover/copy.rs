@@ -199,7 +199,7 @@ impl SetupBackup {
 }
 
 impl Worker for SetupBackup {
-    const JOB: Job = Job { name: "setup", activity: "backing up the set-up" };
+    const JOB: Job = Job { name: "setup", activity: "backing up the settings" };
 
     fn signals(&self) -> Vec<&Signal> {
         // After the data folder was restored from a backup, the journal brings this computer's later set-ups.

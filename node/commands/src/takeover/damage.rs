@@ -43,7 +43,7 @@ pub(crate) fn in_setup(parts: &Parts, is_journal_whole: bool) -> Vec<Notice> {
     let mut told: Vec<Notice> =
         damaged.map(|key| notice!("{} cannot be read. Set that up again", name(key))).collect();
     if !is_journal_whole {
-        told.push("a part of the library's history is missing here, so this set-up may be an earlier one. Look over the settings".into());
+        told.push("part of the library's history is missing here, so these settings may be out of date. Please review them".into());
     }
     told
 }

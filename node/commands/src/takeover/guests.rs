@@ -35,8 +35,8 @@ pub(super) fn left_behind(parts: &Parts) -> impl Iterator<Item = Notice> + use<>
     parts.get::<Vec<Guest>>(KEY).unwrap_or_default().into_iter().map(|guest| {
         notice!(
             "guest-left-behind",
-            "Your old computer kept a backup for your guest {} in {}. Do not delete that folder. Ask them for a new invite, and \
-             give it the same folder, so that nothing is sent again: {}",
+            "Your old computer kept a backup for your guest {} in {}. Do not delete that folder. Ask them for a \
+             new invite, and choose the same folder, so that nothing is sent again: {}",
             plain(&guest.name),
             plain(&guest.folder),
             Step::HostGuest { guest: guest.name.clone() }

@@ -279,10 +279,10 @@ fn predecessors(parts: &Parts) -> impl Iterator<Item = NodeId> + use<> {
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum TakeoverError {
     #[error(
-        "the library has no set-up of such a studio, or that studio still answers; nothing was taken over"
+        "the library has no settings from that studio, or that studio is still online; nothing was taken over"
     )]
     NoSetUp,
-    #[error("several studios could be meant, so no set-up was taken over: {}", studios.join(", "))]
+    #[error("several studios match, so no settings were taken over: {}", studios.join(", "))]
     WhichStudio { studios: Vec<String> },
 }
 

@@ -92,8 +92,8 @@ pub(super) async fn take_patterns(
 
 fn not_taken(one: &Excluded) -> Notice {
     notice!(
-        "{} was left out there. It is backed up here, because this computer already protects folders. To leave it out here too, \
-         use `{}`",
+        "{} was excluded there. It is backed up here, because this computer already protects folders. To exclude \
+         it here too: {}",
         plain(&one.pattern),
         Step::Exclude
     )

@@ -179,14 +179,15 @@ fn advice(store: &Store, former: &FormerFolder, path: &Path) -> Notice {
     if former.was_forgotten {
         return notice!(
             "folder-forgotten",
-            "Safelight's data folder was restored from before you protected this whole folder, so new work in it is not backed up. \
-             Protect it again: `{}`",
+            "Safelight's data folder was restored from before you protected this folder, so new work in it is \
+             not backed up. Protect it again: `{}`",
             former.step_at(store, path)
         );
     }
     notice!(
         "folder-returned",
-        "this whole folder was away when this computer took over, so new work in it is not backed up. Protect it where it is: `{}`",
+        "this folder was unplugged when this computer took over, so new work in it is not backed up. Protect it \
+         again: `{}`",
         former.step_at(store, path)
     )
 }
@@ -194,8 +195,8 @@ fn advice(store: &Store, former: &FormerFolder, path: &Path) -> Notice {
 fn advice_while_absent(former: &FormerFolder) -> Notice {
     notice!(
         "folder-forgotten",
-        "Safelight's data folder was restored from before you protected this whole folder, so it cannot tell whether the latest work \
-         in it is backed up. Plug in its drive, and protect it again: `{}`",
+        "Safelight's data folder was restored from before you protected this folder, so it cannot tell whether \
+         the latest work in it is backed up. Plug in its drive, and protect it again: `{}`",
         former.step()
     )
 }

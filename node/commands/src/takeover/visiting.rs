@@ -102,7 +102,7 @@ impl VisitingFolders {
         let engine = &self.library.engine;
         let mounts =
             self.mount_table.ask(|| BTreeSet::from_iter(mounted().into_iter().chain(shares()))).await;
-        let mounts = mounts.ok_or_else(|| Failure::new("the system does not list its drives in time"))?;
+        let mounts = mounts.ok_or_else(|| Failure::new("the system did not list its drives in time"))?;
         if mounts.iter().eq(self.mounts.keys())
             && studios == self.studios
             && self.read_at.is_some_and(|at| at.elapsed() < timing().max_pause)
@@ -210,13 +210,14 @@ impl TheirFolder {
         let step = self.folder.step_at(store, path);
         let text = if self.is_in_use {
             notice!(
-                "only {} backs up this whole folder, so changes that you make on this computer are not backed up until it finds them. Protect it here, too: `{}`",
+                "only {} backs up this folder, so your changes on this computer are not backed up until it finds \
+                 them. Protect it here too: `{}`",
                 public(&studio),
                 step
             )
         } else {
             notice!(
-                "{} no longer backs up this whole folder, so new work in it is not backed up. Protect it here: `{}`",
+                "{} no longer backs up this folder, so new work in it is not backed up. Protect it here: `{}`",
                 public(&studio),
                 step
             )

@@ -169,10 +169,11 @@ fn is_put_off(failure: &Failure) -> bool {
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum ThinError {
     #[error(
-        "{studios} must answer and run this version of Safelight, to tell which versions it needs; nothing was changed"
+        "{studios} must be online and run this version of Safelight, so that the versions it needs are kept; \
+         nothing was changed"
     )]
     StudioUnheard { studios: String },
-    #[error("the history of your folders has not all arrived here yet; nothing was changed")]
+    #[error("the history of your folders is still arriving on this computer; nothing was changed")]
     HistoryIncomplete,
     #[error("this computer cannot read some of its settings or history; nothing was changed")]
     RecordsUnreadable,

@@ -150,13 +150,14 @@ pub fn notice(store: &Store) -> Option<Notice> {
             )
         })
     };
-    let back = files(back).map(|files| notice!(". It has taken {} back out of the trash", files));
+    let back = files(back).map(|files| notice!(". It has restored {} from the trash", files));
     let erased = files(erased)
-        .map(|files| notice!(". It had erased {} already; add those again if you still have them", files));
+        .map(|files| notice!(". It had already erased {}. Add those again if you still have them", files));
     (at_ms > 0 && wall_millis().abs_diff(at_ms) < TOLD_FOR_MS).then(|| {
         notice!(
             "thinning-undone",
-            "Before the update, Safelight thinned out files only because later ones had the same names{}{}",
+            "Before the update, Safelight wrongly treated some files as old versions because later files had the \
+             same names{}{}",
             back.unwrap_or_default(),
             erased.unwrap_or_default()
         )

@@ -178,17 +178,17 @@ async fn deal_with_copies(
         if are_to_go {
             // Copies on an absent drive could not follow later, so that stops the delete.
             let checkout = Checkout::begin(folder, Manner::Asked, reporter).await.map_err(|failure| {
-                Failure::new(notice!("nothing was deleted, since {}", failure.message))
+                Failure::new(notice!("nothing was deleted, because {}", failure.message))
                     .next("try again when that folder is there, or delete without the copies")
             })?;
             checkouts.push((checkout, found));
         } else {
             reporter.notice(notice!(
-                "{} in {}, where they count as not backed up. Remove them there, or undelete and delete \
-                 again with {}.",
+                "{} in {}, where they count as not backed up. Remove them there, or restore them from the trash \
+                 and delete again with {}.",
                 counted(found.len() as u64, "copy stays", "copies stay"),
                 folder.path,
-                terminal("--with-copies", "\"Also remove the copies\"")
+                terminal("--with-copies", "the option to remove the copies")
             ));
         }
     }
@@ -231,7 +231,7 @@ fn tell_of_earlier_versions(shoot: &ShootView, listing: &Listing, chosen: &Chose
     let names: Vec<String> = earlier.map(|file| file.name).collect();
     if !names.is_empty() {
         reporter.notice(format!(
-            "Earlier versions stay in the shoot, and can still be restored or sent. If they are to go too, delete {}.",
+            "Earlier versions stay in the shoot, and can still be restored or sent. To remove them too, delete {}.",
             sample(&names)
         ));
     }
@@ -249,8 +249,8 @@ async fn withdraw_from_clients(app: &App, shoot: &str, deleted: &BTreeSet<Hash>,
     };
     if let Err(failure) = own.await.and(of_others) {
         reporter.notice(notice!(
-            "If you left these files for a client, they may be still open at the gateway. That could not \
-             be checked: {}",
+            "If you sent these files to a client, they may still be open at the gateway. Safelight could not \
+             check that: {}",
             failure.message
         ));
     }

@@ -48,7 +48,7 @@ impl Doubles {
 }
 
 impl Worker for Doubles {
-    const JOB: Job = Job { name: "doubles", activity: "deleting doubles of deleted files" };
+    const JOB: Job = Job { name: "doubles", activity: "deleting duplicates of deleted files" };
 
     fn signals(&self) -> Vec<&Signal> {
         vec![self.app.engine.core.changed()]
@@ -80,8 +80,8 @@ pub fn notice(store: &Store) -> Option<Notice> {
     (wall_millis().abs_diff(at_ms) < TOLD_FOR_MS).then(|| {
         notice!(
             "deleted-again",
-            "A computer that was out of touch took in {} of {} again. What you delete stays deleted, so \
-             look in the trash if you meant to keep that: `{}`",
+            "An offline computer imported {} of {} that you had deleted. They were moved to the trash again. If \
+             you want to keep them, restore them: {}",
             public(&files),
             shoot,
             Step::Trash

@@ -13,14 +13,15 @@ pub enum TrashError {
     NoSuchFile { files: String, shoot: String },
     #[error("nothing of {shoot} is in the trash")]
     NothingDeleted { shoot: String },
-    #[error("what you asked for of {shoot} is erased for good: its time in the trash was over")]
+    #[error("those files of {shoot} were erased permanently, because their time in the trash had ended")]
     Erased { shoot: String },
     #[error("part of Safelight has stopped, so nothing was deleted")]
     NeedsRestart,
     #[error("these files are in the folder of another job: {folders}; nothing was deleted")]
     InOtherJob { folders: String },
     #[error(
-        "{shoot} may be more than one job, because these have no photo in common: {folders}; nothing was deleted"
+        "{shoot} may contain more than one job, because these folders have no photo in common: {folders}; \
+         nothing was deleted"
     )]
     SeveralJobs { shoot: String, folders: String },
     #[error(
@@ -43,7 +44,7 @@ impl Explain for TrashError {
             Self::TwoShoots { .. } => "merge the two shoots, because each may have work that the other lacks".into(),
             Self::NothingDeleted { .. } => Step::Trash.into(),
             Self::NeedsRestart => "restart Safelight, and try again".into(),
-            Self::Erased { .. } => "if you still have the card or another copy, take it in again".into(),
+            Self::Erased { .. } => "if you still have the card or another copy, import it again".into(),
         })
     }
 }

@@ -38,7 +38,7 @@ impl Action for Undelete {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<UndeletionDoc>, Failure> {
         let (engine, Self { shoot, paths }) = (&app.engine, self);
-        rights::studio_only(engine, "take anything back from the trash")?;
+        rights::studio_only(engine, "restore anything from the trash")?;
         let _one = CHANGE_LOCK.lock().await;
         let (reader, moved) = (Arc::clone(engine), moved::moved(engine).await?);
         let is_named = !paths.is_empty();

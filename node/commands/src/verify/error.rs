@@ -9,15 +9,15 @@ use serde::Serialize;
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum VerifyError {
-    #[error("the drive at {path} is not there now: {reason}. Nothing on it is given up")]
+    #[error("the drive at {path} is not available: {reason}. Its backup still counts")]
     NotThere {
         path: String,
         #[source]
         reason: Notice,
     },
-    #[error("that drive is on {host}, and a computer checks its own drives only")]
+    #[error("that drive is on {host}, and a computer can check only its own drives")]
     Elsewhere { host: String },
-    #[error("interrupted. What was found damaged until then is being repaired")]
+    #[error("interrupted. Any damage found so far is being repaired")]
     Interrupted,
 }
 
@@ -26,7 +26,7 @@ impl Explain for VerifyError {
         Some(match self {
             Self::NotThere { .. } => "plug it in and run it again".into(),
             Self::Elsewhere { host } => notice!("run `{}` on {}", Step::Verify.there(), public(&host)),
-            Self::Interrupted => "run it again: it begins anew".into(),
+            Self::Interrupted => "run it again to start over".into(),
         })
     }
 }

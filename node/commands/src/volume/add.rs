@@ -82,7 +82,7 @@ impl Action for VolumeAdd {
         if let Some(open) = app.engine.volumes.get(&id) {
             arg.capacity.into_iter().for_each(|capacity| open.set_capacity(capacity));
             if arg.media.is_some_and(|media| media != open.marker().media) {
-                reporter.notice("This drive is in use: a new kind applies once Safelight is restarted.");
+                reporter.notice("This drive is in use, so its new type applies after Safelight restarts.");
             }
         }
         attach(&app.engine, id, &arg.path).await?;
@@ -107,7 +107,7 @@ async fn check_predecessor(engine: &Engine, path: &Path, reporter: &Reporter) ->
     if is_unmounted.await {
         return Err(VolumeError::NotPluggedIn { path: path.display().to_string() }.into());
     }
-    reporter.notice("The drive that was in this folder is not there, so this is a new, empty one.");
+    reporter.notice("The drive that used this folder before is not there, so this is added as a new, empty drive.");
     Ok(())
 }
 
@@ -121,8 +121,8 @@ async fn has_computer(engine: &Engine, arg: &VolumeArg, reporter: &Reporter) -> 
     let (known, with_computers) = sites.await?;
     if !known.contains(site) && !with_computers.contains(site) && !with_computers.is_empty() {
         reporter.notice(format!(
-            "{} is a new place without a computer, like a bank box. To carry this drive to a computer instead, \
-             add it again for one of these places: {}.",
+            "{} is a new place without a computer, such as a safe deposit box. To carry this drive to a computer \
+             instead, add it again for one of these places: {}.",
             plain(site.name()),
             Vec::from_iter(with_computers.iter().map(|site| plain(site.name()))).join(", ")
         ));
@@ -203,7 +203,7 @@ async fn refuse_copy(
         if since.elapsed() > NOTICE.min(reporter.patience()) || reporter.is_cancelled() {
             return Err(refused(user));
         }
-        let phase = format!("waiting to hear whether this is {user}");
+        let phase = format!("checking whether this is {user}");
         reporter.progress(Progress { phase, ..Progress::default() });
         tokio::time::sleep(PAUSE).await;
     }

@@ -27,7 +27,7 @@ pub enum VolumeError {
     NotPluggedIn { path: String },
     #[error("that drive is on {host}; nothing was changed")]
     Elsewhere { host: String },
-    #[error("{job} is under way and may need this drive. Leave it plugged in")]
+    #[error("{job} is running and may need this drive. Leave it plugged in")]
     Busy { job: String },
     #[error("a file on the drive is still being read or written. Leave it plugged in; your photos are safe")]
     StillOpen,
@@ -42,23 +42,24 @@ pub enum VolumeError {
 impl Explain for VolumeError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::CannotBeAdded { .. } => "name another folder, or free this one".into(),
+            Self::CannotBeAdded { .. } => "choose another folder, or empty this one".into(),
             Self::OtherLibrary { .. } => "name another folder".into(),
             Self::AddedButClosed { .. } => {
-                notice!("it is used as soon as it can be; `{}` lists it", Step::Volumes)
+                notice!("Safelight uses it as soon as possible. To see its state: {}", Step::Volumes)
             }
             Self::NameTaken { .. } => "give both the same name, or leave drive= out".into(),
             Self::IsACopy { folder, .. } => format!(
-                "if it is the very same drive, as over the network, leave it alone and name another folder. To use a real copy \
-                 instead of the other, unplug that one first; to use it as a new drive, rename the folder {folder}, add it again, \
-                 and keep the renamed folder until all drives answer and all is safe"
+                "if it is the same drive, for example over the network, choose another folder. To use a real \
+                 copy instead of the original, unplug the original first. To use it as a new drive, rename the \
+                 folder {folder} and add the drive again. Keep the renamed folder until all drives are online \
+                 and all shoots are safe"
             ).into(),
-            Self::NotPluggedIn { .. } => "plug it in, or name another folder".into(),
+            Self::NotPluggedIn { .. } => "plug it in, or choose another folder".into(),
             Self::Elsewhere { host } => notice!("run `{}` on {}", Step::EjectVolume.there(), public(&host)),
             Self::Busy { .. } => "wait until that has ended, then try again".into(),
             Self::StillOpen => "try again in a minute".into(),
             Self::InUse { .. } => {
-                notice!("to empty it first: {}; to unplug it: {}", Step::RetireVolume, Step::EjectVolume)
+                notice!("to empty it first: {}. To unplug it: {}", Step::RetireVolume, Step::EjectVolume)
             }
             Self::LeftBefore => Step::Volumes.into(),
             _ => return None,

@@ -66,7 +66,7 @@ pub(super) async fn unload(
         say_retired(guest, Leaver::Volume(id), true).await?;
         drives::eject(guest, open).await;
         reporter.notice(notice!(
-            "The drive is unloaded into the room of {}. You can unplug it and give it back.",
+            "The drive has been copied into the backup of {}. You can unplug it and give it back.",
             plain(name)
         ));
     }
@@ -90,7 +90,7 @@ pub(super) async fn report_loss(app: &App, lost: VolumeId, reporter: &Reporter) 
         app.engine.core.ask(move |node| Some(node.manifest().volume(&lost)?.1.device.clone())).await?;
     for name in give_up_missing(app, move |on| Some(on) == device.as_deref()).await? {
         reporter.notice(notice!(
-            "The backup that you keep for {} was on that drive, too. Their library no longer counts on it. Next: {}",
+            "The backup that you keep for {} was on that drive too. Their library no longer counts on it. Next: {}",
             plain(&name),
             Step::Guests
         ));

@@ -110,7 +110,7 @@ impl Action for VolumeLost {
         });
         let (own, user) = asked.await?;
         if !own {
-            rights::studio_only(&app.engine, "give up a drive of another computer")?;
+            rights::studio_only(&app.engine, "report a drive of another computer as lost")?;
         }
         if let Some(user) = user {
             return Err(VolumeError::InUse { drive: format!("the drive on {user}") }.into());
@@ -144,7 +144,7 @@ impl Action for VolumeKeep {
         let asked = app.engine.core.ask(move |node| (node.manifest().host_of(&id), node.keep_records(&id)));
         let (host, records) = asked.await?;
         if host != Some(app.engine.me) {
-            rights::studio_only(&app.engine, "vouch for a drive of another computer")?;
+            rights::studio_only(&app.engine, "confirm a drive of another computer")?;
         }
         app.engine.core.settle(Event::Say(records)).await?;
         if app.engine.core.ask(drives::arrived_carriers).await?.contains(&id) {

@@ -112,7 +112,7 @@ pub(crate) async fn protect_again(
         let is_taken = FormerFolder::all(store).iter().any(|other| is_linked(other, &folder.path));
         if is_taken {
             return Err(Failure::usage(format!("{value} is in use for another folder"))
-                .next("choose a folder of its own for each"));
+                .next("choose a separate folder for each"));
         }
         if former.shoot.is_some() {
             return link(former, &folder).await.map(|()| folder);

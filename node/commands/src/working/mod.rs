@@ -268,14 +268,14 @@ impl WorkingRestore {
             at.announce(&studios, reporter);
             if studios.names.keys().any(|studio| !studios.own.contains(studio)) {
                 reporter.notice(
-                    "Going back counts as an edit: other studios that keep these files get the earlier \
-                     contents, too.",
+                    "Restoring an earlier state counts as an edit, so other studios with these files get the \
+                     earlier contents too.",
                 );
             }
             let then = at.tree(engine).await?;
             if let Some(path) = paths.iter().find(|meant| !then.keys().any(|path| is_within(path, meant))) {
                 return Err(Failure::usage(format!(
-                    "the folder had nothing at '{}' then; nothing was changed",
+                    "the folder did not contain '{}' at that time; nothing was changed",
                     text(path)
                 ))
                 .next(Step::History));
@@ -310,7 +310,7 @@ impl WorkingRestore {
         let has_paths = !paths.is_empty();
         let asked = if self.dry_run { Vec::new() } else { paths.clone() };
         let Some(revived) = folder.with(move |folder| ask_for(folder, &asked)).await? else {
-            return Err(Failure::usage("the folder has had nothing at such a path").next(Step::History));
+            return Err(Failure::usage("the folder has never contained that path").next(Step::History));
         };
         let mut refilled = restore_removed_catalogs(&checkout, paths).await?;
         // Only the owner can say that a photo which has changed in place is damaged, and is to be replaced.
@@ -375,7 +375,7 @@ async fn restore_shoot(folder: &Folder, text: &str, reporter: &Reporter) -> Resu
         .count();
     if absent > 0 && done.copied.iter().all(|copy| copy.problem.is_none()) {
         reporter.notice(notice!(
-            "Left out, as culled or replaced in your folders: {}. `{}` gives all of a shoot.",
+            "Skipped {} that you culled or replaced in your folders. To get the complete shoot: {}",
             public(&counted(absent as u64, "file", "files")),
             Step::Restore
         ));

@@ -72,7 +72,7 @@ pub(super) async fn restore(
     change(app, |jobs| jobs.push(new)).await;
     let done = restoring.await;
     if done.is_ok() && !reporter.is_cancelled() && folder.with(count).await?.missing > 0 {
-        reporter.notice("Safelight tries the missing files again by itself, and waits for places that have just stopped answering.");
+        reporter.notice("Safelight retries the missing files automatically, and waits for places that have just gone offline.");
         tokio::spawn(reporter.node_stop.clone().run_until_cancelled_owned(job.finish(Arc::clone(app))));
     } else if !reporter.node_stop.is_cancelled() {
         job.forget(app).await;
@@ -175,7 +175,7 @@ impl Job {
             tokio::time::sleep(5 * LOOK).await;
         }
         let problem = problem
-            .map(|why| notice!("recovery-incomplete", "Putting your folder back has stopped: {}", why));
+            .map(|why| notice!("recovery-incomplete", "The restore of your folder has stopped. The reason is: {}", why));
         app.recovery.lock().end(self.folder.as_path(), problem);
         self.forget(&app).await;
     }

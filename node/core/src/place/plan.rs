@@ -48,7 +48,7 @@ impl Plan {
         }
         if media < rule.media {
             missing.push(format!(
-                "it survives the loss of {} of {} kinds of drive",
+                "it survives the loss of {} of {} types of storage",
                 media.saturating_sub(1),
                 rule.media.saturating_sub(1)
             ));
@@ -81,7 +81,7 @@ pub enum PlanError {
         needed: u64,
     },
     /// Not even one whole copy fits.
-    #[error("not even one copy fits: {needed} bytes of room are needed, the roomiest drive has {roomiest}")]
+    #[error("not even one copy fits: {needed} bytes are needed, and the emptiest drive has {roomiest}")]
     NoRoom {
         /// Bytes that one whole copy takes.
         needed: u64,

@@ -47,7 +47,7 @@ pub enum FileError<E> {
     #[error(transparent)]
     Salvage(#[from] SalvageError),
     /// Its bytes came back and are not those that were ingested. The seal makes this next to impossible.
-    #[error("the bytes of this file are not those that were ingested")]
+    #[error("this file does not match the imported original")]
     Hash,
     /// They could not be written.
     #[error("the file could not be written")]

@@ -27,7 +27,7 @@ pub enum PhraseError {
     #[error("a recovery phrase has 24 words; this one has {0}")]
     Count(usize),
     /// A text with many words, and no phrase among them.
-    #[error("there is no recovery phrase in this text: 24 words of a fixed list, one after the other")]
+    #[error("this text does not contain a recovery phrase of 24 words")]
     NotThere,
     /// A word that is not on the list.
     #[error("word {position} of the recovery phrase, '{word}', is not on the word list{}", maybe(.close))]
@@ -41,8 +41,7 @@ pub enum PhraseError {
     },
     /// All words are on the list, and together they are no phrase.
     #[error(
-        "the recovery phrase does not add up: its checksum is wrong, so a word is another one than was written \
-         down, or two have changed places"
+        "the recovery phrase fails its checksum, so a word is wrong or two words are swapped"
     )]
     Checksum,
 }

@@ -33,7 +33,7 @@ pub enum Unsettled {
     NoRoom,
     /// The core knows it, but the disk was full when it was to be written down. A power cut now would undo it.
     #[error(
-        "the disk with this computer's data folder is full, so this is done only when there is room again"
+        "the disk with this computer's data folder is full, so this will be done once there is space again"
     )]
     Waits,
 }

@@ -37,7 +37,7 @@ pub enum Fault {
     #[error("{0}")]
     Bad(String),
     /// Its holder says that it does not have it, or does not give it. It may do later.
-    #[error("its holder says: {0}")]
+    #[error("the computer that stores it reports: {0}")]
     Refused(String),
     /// It may do later.
     #[error("{0}")]
@@ -151,7 +151,7 @@ impl Feed {
             let mut bytes = Vec::new();
             let (reader, pump) = pieces(stream, stream_len(len, &spans.groups()));
             runtime.spawn(stop.run_until_cancelled_owned(pump));
-            let gone = || io::Error::other("nobody reads this any more");
+            let gone = || io::Error::other("the download was cancelled");
             let read = verify_stream(hash, len, &spans.groups(), reader, |_, group| {
                 let units = wanted.clone().ok_or_else(gone)?;
                 let length = (units.end - units.start) as usize * unit as usize;
@@ -221,7 +221,7 @@ impl Feed {
                 Err(_) if stop() => return Err(Fault::Stopped),
                 Err(RecvTimeoutError::Disconnected) => return Err(Fault::Passing("it ended early".into())),
                 Err(RecvTimeoutError::Timeout) if began.elapsed() > self.patience => {
-                    return Err(Fault::Passing("nothing comes from it".into()));
+                    return Err(Fault::Passing("it is not sending any data".into()));
                 }
                 Err(RecvTimeoutError::Timeout) => {}
             }

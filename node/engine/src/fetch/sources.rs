@@ -250,7 +250,7 @@ impl RollSources {
             };
         }
         let mut text = notice!(
-            "only {} of the {} pieces that it takes can be read ({})",
+            "only {} of the {} required pieces can be read ({})",
             public(&have.len()),
             public(&coding.geometry.k),
             public(&self.roll.roll.short())

@@ -9,11 +9,11 @@ use serde::Serialize;
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum NewNodeError {
-    #[error("'{name}' cannot be a name: it has 1 to {most_bytes} bytes, and no control characters")]
+    #[error("'{name}' cannot be a name. A name must have 1 to {most_bytes} bytes and no control characters")]
     NotAName { name: String, most_bytes: usize },
     #[error("--volume {typed}: {reason}")]
     NotADrive { typed: String, reason: String },
-    #[error("{what}; nothing was made")]
+    #[error("{what}; nothing was created")]
     Folder { what: String },
     #[error("the drive cannot be used: {reason}")]
     Drive { reason: String },
@@ -33,7 +33,7 @@ impl Explain for NewNodeError {
         Some(match self {
             Self::Drive { .. } => notice!("choose another folder{}", terminal(" with --volume", "")),
             Self::Home { .. } => {
-                notice!("name another folder with {}", terminal("--home", "the option under Details"))
+                notice!("choose another folder with {}", terminal("--home", "the option under Details"))
             }
             _ => return None,
         })

@@ -49,14 +49,14 @@ pub fn check(home: &Path, plan: &NodePlan, own: &Reusable) -> Result<(), Failure
         if real(&volume.path).starts_with(&real_home) {
             return Err(refused(format!("{shown} is inside Safelight's data folder {}", home.display()))
                 .next(notice!(
-                    "keep them apart: name another folder{}",
+                    "keep them separate by choosing another folder{}",
                     terminal(" with --volume, or another home with --home", "")
                 )));
         }
         let place = Place::of(&volume.path)?;
         if before.iter().any(|other| other.is(&place)) {
             return Err(refused(format!("the folder {shown} is named twice"))
-                .next("name each drive once; two folders on one drive keep nothing safer"));
+                .next("list each drive once. Two folders on one drive add no protection"));
         }
         check_marker(&volume.path, own)?;
         check_writable(&volume.path)?;
@@ -77,8 +77,8 @@ fn check_capacity(volume: &VolumeArg) -> Result<(), Failure> {
         return Ok(());
     }
     let (wanted, there) = (bytes(capacity), bytes(space.total));
-    Err(refused(format!("{shown} is to take up to {wanted}, but its drive has only {there} in all")).next(
-        "name a smaller capacity=, or leave it out; if the figure is right, is the drive mounted there?",
+    Err(refused(format!("the limit for {shown} is {wanted}, but its drive holds only {there}")).next(
+        "set a smaller capacity=, or leave it out. If the limit is right, check that the drive is mounted there",
     ))
 }
 
@@ -164,14 +164,14 @@ fn check_marker(path: &Path, own: &Reusable) -> Result<(), Failure> {
     };
     match is_own {
         true if is_used() => {
-            return Err(refused(format!("Safelight uses {shown} already on this computer"))
-                .next("stop it first, or name another folder"));
+            return Err(refused(format!("Safelight uses {shown} on this computer"))
+                .next("stop it first, or choose another folder"));
         }
         true => return Ok(()),
         false => {}
     }
-    Err(refused(format!("{shown} belongs to a library already, and photos may lie in it")).next(notice!(
-        "name a new folder; one on the same drive will do. If it is of the same library, add it once \
+    Err(refused(format!("{shown} already belongs to a library, and may contain photos")).next(notice!(
+        "choose a new folder, which may be on the same drive. If it belongs to the same library, add it once \
          Safelight runs: {}",
         Step::AddFolder { path: quoted(path) }
     )))
@@ -195,7 +195,7 @@ fn check_writable(path: &Path) -> Result<(), Failure> {
                 "the drive of {} is full or too small: {free} of {total} are free",
                 path.display()
             ))
-            .next("make room there, or name a folder on another drive"))
+            .next("make room there, or choose a folder on another drive"))
         }
     }
 }
@@ -209,14 +209,14 @@ fn unusable(path: &Path, error: &io::Error) -> Failure {
         ErrorKind::PermissionDenied => {
             let user = user();
             refused(format!(
-                "Permission denied: user {user}, as whom you run this command, may not write to {shown}"
+                "Permission denied: you are running this command as user {user}, who may not write to {shown}"
             ))
-            .next("give that user the right to write there, or name another folder")
+            .next("give that user permission to write there, or choose another folder")
         }
         ErrorKind::ReadOnlyFilesystem => refused(format!("{shown} is read-only"))
-            .next("mount its drive so that it can be written, or name another folder"),
+            .next("mount its drive with write access, or choose another folder"),
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => refused(format!("the drive of {shown} is full"))
-            .next("make room there, or name a folder on another drive"),
+            .next("make room there, or choose a folder on another drive"),
         _ => refused(notice!("{} cannot be written: {}", public(&shown), error)).next("name another folder"),
     }
 }

@@ -29,7 +29,7 @@ pub fn limit(value: &str) -> Result<Option<u64>, String> {
         size => match parse_size(size) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(_) => {
-                Err(format!("'{value}' is no size; write bytes such as 300GB, or {QUARTER}, or {NONE}"))
+                Err(format!("'{value}' is not a valid size. Write bytes such as 300GB, or {QUARTER}, or {NONE}"))
             }
         },
     }

@@ -97,63 +97,63 @@ pub const SETTINGS: &[Setting] = &[
         key: ANNOUNCE,
         kind: Kind::Endpoints,
         default: NONE,
-        about: "where else others reach this computer: a name or a forwarded port, such as \
-                studio.example.org:3210; several with commas",
+        about: "this computer's public name or forwarded port, such as studio.example.org:3210; separate several \
+         with commas",
     },
     Setting {
         key: "audit.period",
         kind: Kind::Span,
         default: "7d",
-        about: "how often vaults have to prove again that they have what they say",
+        about: "how often vaults must prove that they still have your backup",
     },
     Setting {
         key: BRAKE,
         kind: Kind::Percent,
         default: "5%",
-        about: "when more than this is deleted within a day, this computer erases nothing until you say \
-                `release`; 0% never asks",
+        about: "if more than this is deleted within a day, this computer erases nothing until you set `release`; \
+         0% never asks",
     },
     Setting {
         key: "drill.period",
         kind: Kind::Span,
         default: "30d",
-        about: "how often a studio rehearses the loss of each place with some of the files; 0s never does",
+        about: "how often a studio tests a restore without each place, on a sample of files; 0s turns it off",
     },
     Setting {
         key: GATHER,
         kind: Kind::Span,
         default: GATHER_DEFAULT,
-        about: "how long small edits wait on this computer at most, to go to other places together; 0s sends each at once",
+        about: "how long small edits are collected before they are sent to other places; 0s sends each at once",
     },
     Setting {
         key: web::GATEWAY_ADDRESS,
         kind: Kind::Endpoint,
         default: NONE,
-        about: "where clients find this gateway, if not at its public address and the port it listens on",
+        about: "the address that clients use for this gateway, if it is not its public address and listening port",
     },
     Setting {
         key: web::GATEWAY_LISTEN,
         kind: Kind::Socket,
         default: NONE,
-        about: "where this computer takes clients' connections to pass them to a studio, such as 0.0.0.0:443",
+        about: "the address on which this gateway accepts clients for a studio, such as 0.0.0.0:443",
     },
     Setting {
         key: web::GATEWAY_ROOM,
         kind: Kind::Room,
         default: OFF,
-        about: "how much studios may leave at this gateway, so that clients get it while the studio is off, such as 20GB",
+        about: "how much studios may store on this gateway, so that links work while the studio is off, such as 20GB",
     },
     Setting {
         key: GRACE_NODE,
         kind: Kind::Span,
         default: "24h",
-        about: "how long a silent computer is waited for before its photos are copied again elsewhere",
+        about: "how long to wait for an offline computer before its backup is rebuilt elsewhere",
     },
     Setting {
         key: GRACE_SITE,
         kind: Kind::Span,
         default: "14d",
-        about: "the same, for a place where no computer answers",
+        about: "how long to wait for a place whose computers are all offline",
     },
     Setting {
         key: KEEP_LOCAL,
@@ -165,13 +165,13 @@ pub const SETTINGS: &[Setting] = &[
         key: KEYRING,
         kind: Kind::Switch,
         default: if keyring::IS_USUAL { ON } else { OFF },
-        about: "on: your desktop's keyring seals this computer's key, so Safelight starts only while you are logged in",
+        about: "on: your desktop's keyring encrypts this computer's key, so Safelight starts only while you are logged in",
     },
     Setting {
         key: "limit.down",
         kind: Kind::Rate,
         default: NONE,
-        about: "most bytes a second that come in, such as 5MB; a restore goes as fast as it can",
+        about: "download speed limit in bytes a second, such as 5MB; restores are not limited",
     },
     Setting {
         key: HOURS,
@@ -184,76 +184,76 @@ pub const SETTINGS: &[Setting] = &[
         key: inbox::KEY,
         kind: Kind::Inbox,
         default: inbox::QUARTER,
-        about: "how much each drive here keeps of what one vault took in and no studio has accepted yet, such as \
-                300GB; quarter of the drive, or none for no limit",
+        about: "space on each drive for photos imported on a vault and not accepted yet: a size such as 300GB, \
+         quarter (of the drive), or none for no limit",
     },
     Setting {
         key: "limit.up",
         kind: Kind::Rate,
         default: NONE,
-        about: "most bytes a second that go out, such as 2MB",
+        about: "upload speed limit in bytes a second, such as 2MB",
     },
     Setting {
         key: YIELD,
         kind: Kind::Switch,
         default: ON,
-        about: "on: photos sent to other places leave room for whatever else uses the connection, such as calls; off: \
-                they take all of it",
+        about: "on: uploads slow down while something else uses the connection, such as a call; off: they use \
+         all of it",
     },
     Setting {
         key: "notify.at-risk",
         kind: Kind::Span,
         default: "24h",
-        about: "how long a shoot may be at risk before people are told",
+        about: "how long a shoot may be at risk before you get an alert",
     },
     Setting {
         key: "notify.repeat",
         kind: Kind::Span,
         default: "24h",
-        about: "what lasts is told again after this, then after 3, 7, 14 and 30 times as long",
+        about: "when an alert is first repeated; later reminders come after 3, 7, 14 and 30 times as long",
     },
     Setting {
         key: "notify.silent",
         kind: Kind::Span,
         default: "48h",
-        about: "how long a place or drive may be silent before people are told",
+        about: "how long a place or drive may be offline before you get an alert",
     },
     Setting {
         key: PAUSE,
         kind: Kind::Pause,
         default: OFF,
-        about: "stops copying between computers for a time, such as 1h or 1d; on: until you say off. Restores and photos in \
-                danger do not wait",
+        about: "pauses copying between computers for a time, such as 1h or 1d; on: until you set off. Restores \
+         and photos in danger do not wait",
     },
     Setting {
         key: PHRASE_PERIOD,
         kind: Kind::Span,
         default: PHRASE_PERIOD_DEFAULT,
-        about: "how often a studio asks for three of your 24 words, to see that you still have them; 0s never does",
+        about: "how often a studio asks for three of your 24 words, to check that you still have them; 0s turns it off",
     },
     Setting {
         key: "scrub.period",
         kind: Kind::Span,
         default: "30d",
-        about: "how often all that is on this computer's drives is read and checked",
+        about: "how often this computer's drives are read and checked in full",
     },
     Setting {
         key: SEND_FIRST,
         kind: Kind::Shoot,
         default: NONE,
-        about: "the shoot that goes to your other places before all others",
+        about: "the shoot that is uploaded before all others",
     },
     Setting {
         key: QUARANTINE,
         kind: Kind::Span,
         default: "30d",
-        about: "how long deleted photos can be taken back; only time in which Safelight runs counts",
+        about: "how long deleted photos stay in the trash; only time in which Safelight runs counts",
     },
     Setting {
         key: VOLUME_AGE,
         kind: Kind::Span,
         default: VOLUME_AGE_DEFAULT,
-        about: "when `volumes` and `status` tell you to replace a drive",
+        about: "the age at which Safelight suggests replacing a drive",
     },
     Setting {
         key: web::ACME,
@@ -266,7 +266,7 @@ pub const SETTINGS: &[Setting] = &[
         key: web::ACME_TRUST,
         kind: Kind::File,
         default: NONE,
-        about: "the certificate of an ACME server of your own, as a PEM file",
+        about: "the certificate of your own ACME server, as a PEM file",
     },
     Setting {
         key: web::CERTIFICATE,
@@ -296,7 +296,7 @@ pub const SETTINGS: &[Setting] = &[
         key: web::NAME,
         kind: Kind::Endpoint,
         default: NONE,
-        about: "what browsers call this computer, such as photos.example.org",
+        about: "the name that browsers use for this computer, such as photos.example.org",
     },
     Setting {
         key: web::PROXY,
@@ -309,6 +309,6 @@ pub const SETTINGS: &[Setting] = &[
         key: WORKING_FOLDER,
         kind: Kind::Folder,
         default: NONE,
-        about: "where an ingest also puts plain files for Lightroom; what you add or edit there is taken in by itself",
+        about: "the folder that imports also copy plain files to, for Lightroom; files that you add or edit there are backed up automatically",
     },
 ];

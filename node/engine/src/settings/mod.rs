@@ -151,7 +151,7 @@ pub fn check(kind: Kind, value: &str) -> Result<(), String> {
         Kind::Endpoint => value.parse::<Endpoint>().map(drop),
         Kind::Socket if value == NONE || value.parse::<SocketAddr>().is_ok() => Ok(()),
         Kind::Socket => {
-            Err(format!("'{value}' is no address to listen on; write one such as 0.0.0.0:3212, or none"))
+            Err(format!("'{value}' is not an address to listen on. Write one such as 0.0.0.0:3212, or none"))
         }
         Kind::Acme => web::directory(value).map(drop),
         Kind::Member | Kind::Shoot => Ok(()),
@@ -161,9 +161,9 @@ pub fn check(kind: Kind, value: &str) -> Result<(), String> {
         Kind::Proxy => value.parse::<web::Proxy>().map(drop),
         Kind::Folder | Kind::File if value == NONE || std::path::Path::new(value).is_absolute() => Ok(()),
         Kind::File => {
-            Err(format!("'{value}' is no whole path; write one such as /etc/ssl/photos.pem, or none"))
+            Err(format!("'{value}' is not a full path. Write one such as /etc/ssl/photos.pem, or none"))
         }
-        Kind::Folder => Err(format!("'{value}' is no whole path; write one such as /photos/work, or none")),
+        Kind::Folder => Err(format!("'{value}' is not a full path. Write one such as /photos/work, or none")),
         Kind::Switch if matches!(value, ON | OFF) => Ok(()),
         Kind::Switch => Err(format!("'{value}' is neither {ON} nor {OFF}")),
         Kind::Percent if value == RELEASE => Ok(()),
@@ -176,7 +176,7 @@ pub fn parse_rate(value: &str) -> Result<Option<u64>, String> {
     match value {
         NONE => Ok(None),
         size => match parse_size(size.trim_end_matches("/s")) {
-            Ok(0) | Err(_) => Err(format!("'{value}' is no rate; write bytes a second such as 5MB, or none")),
+            Ok(0) | Err(_) => Err(format!("'{value}' is not a speed. Write bytes a second, such as 5MB, or none")),
             Ok(bytes) => Ok(Some(bytes)),
         },
     }
@@ -212,7 +212,7 @@ fn endpoints(value: &str) -> Result<Vec<Endpoint>, String> {
 pub fn parse_span(value: &str) -> Result<Duration, String> {
     match humantime::parse_duration(value) {
         Ok(span) if span <= MAX_SPAN => Ok(span),
-        _ => Err(format!("'{value}' is no span of time; write one such as 30d, 24h or 90s")),
+        _ => Err(format!("'{value}' is not a length of time. Write one such as 30d, 24h or 90s")),
     }
 }
 
@@ -220,7 +220,7 @@ pub fn parse_span(value: &str) -> Result<Duration, String> {
 pub fn parse_percent(value: &str) -> Result<u8, String> {
     match value.strip_suffix('%').unwrap_or(value).parse() {
         Ok(parse_percent) if parse_percent <= 100 => Ok(parse_percent),
-        _ => Err(format!("'{value}' is no share; write 0% to 100%")),
+        _ => Err(format!("'{value}' is not a percentage. Write 0% to 100%")),
     }
 }
 

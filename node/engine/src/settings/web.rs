@@ -82,8 +82,8 @@ impl FromStr for Proxy {
     fn from_str(text: &str) -> Result<Self, String> {
         let wrong = || {
             format!(
-                "'{text}' names no proxy; write its HTTPS name, such as photos.example.org, and if it runs on another \
-                 computer add that one's address: photos.example.org,from=192.168.1.5"
+                "'{text}' is not a proxy. Write its HTTPS name, such as photos.example.org, and if it runs on \
+                 another computer add that one's address: photos.example.org,from=192.168.1.5"
             )
         };
         let (name, from) = text.split_once(',').map_or((text, None), |(name, from)| (name, Some(from)));
@@ -139,7 +139,7 @@ pub fn room(value: &str) -> Result<u64, String> {
     match value {
         OFF => Ok(0),
         size => {
-            parse_size(size).map_err(|_| format!("'{value}' is no size; write one such as 20GB, or {OFF}"))
+            parse_size(size).map_err(|_| format!("'{value}' is not a valid size. Write one such as 20GB, or {OFF}"))
         }
     }
 }

@@ -108,8 +108,8 @@ impl Record {
         if self.has_panicked {
             return Some(notice!(
                 "worker-stopped",
-                "a bug in Safelight has stopped this computer from {}. What is stored stays stored. Restart Safelight, \
-                 and please report it with `{}`",
+                "A bug in Safelight has stopped this computer from {}. Stored photos are not affected. Restart \
+                 Safelight, and please report the bug with `{}`",
                 public(&activity),
                 Step::SupportBundle
             ));
@@ -117,8 +117,8 @@ impl Record {
         let failure = self.lasting_failure()?;
         Some(notice!(
             "worker-failing",
-            "this computer has trouble {}, and keeps trying: {}. Stored photos are not harmed. If you cannot mend \
-             the cause, please report it with `{}`",
+            "This computer has trouble {}. The error is: {}. It keeps trying, and stored photos are not harmed. \
+             If you cannot fix the cause, please report it with `{}`",
             public(&activity),
             failure.message,
             Step::SupportBundle

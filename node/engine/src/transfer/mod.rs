@@ -40,14 +40,14 @@ pub enum CarryError {
     #[error("{0}")]
     Peer(String),
     /// The peer does not give it.
-    #[error("the other node says: {0}")]
+    #[error("the other computer reports: {0}")]
     Refused(String),
-    #[error("it waits for this node's hours")]
+    #[error("it is outside this computer's hours for copying")]
     OffHours,
     #[error("an unreadable file has its name, and cannot be replaced")]
     Irreplaceable,
     /// Reading or writing the stream failed.
-    #[error("the stream broke off: {0}")]
+    #[error("the connection was interrupted: {0}")]
     Stream(#[from] io::Error),
     /// The volume here failed.
     #[error(transparent)]

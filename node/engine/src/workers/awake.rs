@@ -51,7 +51,7 @@ impl Worker for KeepAwake {
 }
 
 fn begin() -> Option<StayAwake> {
-    let begun = StayAwake::begin("Photos are on their way");
+    let begun = StayAwake::begin("Photos are being copied");
     begun
         .inspect_err(
             |error| tracing::debug!(%error, "this computer may fall asleep while photos are on their way"),

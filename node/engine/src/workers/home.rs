@@ -22,7 +22,7 @@ impl HomeCheck {
 }
 
 impl Worker for HomeCheck {
-    const JOB: Job = Job { name: "home", activity: "keeping room for its data folder" };
+    const JOB: Job = Job { name: "home", activity: "checking free space for its data folder" };
 
     fn signals(&self) -> Vec<&Signal> {
         self.engine.activity()

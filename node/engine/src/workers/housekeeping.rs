@@ -20,7 +20,7 @@ use crate::{phrase_quiz, settings};
 pub(crate) struct Ticker(pub Arc<Engine>);
 
 impl Worker for Ticker {
-    const JOB: Job = Job { name: "clock", activity: "caring for the library" };
+    const JOB: Job = Job { name: "clock", activity: "maintaining the library" };
 
     fn signals(&self) -> Vec<&Signal> {
         self.0.activity()

@@ -146,10 +146,10 @@ pub async fn take_in_shards(engine: &Arc<Engine>, id: VolumeId, reporter: &Repor
         if let Some(course) = intake.course() {
             let (done, all) = (course.shards_done, course.shards);
             reporter.progress(Progress {
-                phase: "reading what the drive brings along".into(),
+                phase: "checking the backup on the drive".into(),
                 bytes_done: course.bytes_done,
                 bytes_total: Some(course.bytes),
-                note: Some(format!("{done} of {all} pieces; it goes on when you leave")),
+                note: Some(format!("{done} of {all} pieces; this continues in the background")),
                 ..Progress::default()
             });
         }
@@ -159,7 +159,7 @@ pub async fn take_in_shards(engine: &Arc<Engine>, id: VolumeId, reporter: &Repor
 fn tell_of_damage(shards: u64, reporter: &Reporter) {
     if shards > 0 {
         reporter.notice(format!(
-            "This drive may be failing: {} damaged, and left out.",
+            "This drive may be failing: {} damaged, and will not be used.",
             counted(shards, "piece on it is", "pieces on it are")
         ));
     }

@@ -16,9 +16,9 @@ use crate::tree::{
     looks_damaged, on_disk, package,
 };
 
-const HIDDEN_NAME: &str = "this photo is hidden. Take the dot off the beginning of its name";
+const HIDDEN_NAME: &str = "this photo is hidden. Remove the dot from the beginning of its name";
 const IN_HIDDEN_FOLDER: &str =
-    "this file lies in a hidden folder. Take the dot off the beginning of that folder's name";
+    "this file is in a hidden folder. Remove the dot from the beginning of that folder's name";
 
 pub(super) struct Part<'a> {
     scope: &'a Scope<'a>,

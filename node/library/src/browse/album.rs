@@ -73,7 +73,7 @@ pub async fn find(library: &Arc<Library>, shoot: &str) -> Result<Option<Arc<Albu
         drop(making);
         tokio::time::sleep(LIST_PAUSE).await;
     }
-    Err(ListsError::Incomplete { reason: "a part of it is still on its way here".into() }.into())
+    Err(ListsError::Incomplete { reason: "part of it is still being copied to this computer".into() }.into())
 }
 
 /// The deleted files of a shoot, as far as their lists are here.

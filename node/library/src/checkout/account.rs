@@ -81,8 +81,8 @@ pub fn tell_of_damaged(coming: &Tree, inherited: &Tree, reporter: &Reporter) {
     let paths = Vec::from_iter(damaged.map(|(path, _)| text(path)));
     if !paths.is_empty() {
         reporter.notice(notice!(
-            "The last save of {} looks damaged, and that is what comes back. The library also has the \
-             save before it: `{}` lists the times to go back to.",
+            "The last save of {} looks damaged, and that is the version being restored. The library also has the \
+             previous save. To see earlier times: {}",
             sample(&paths),
             safelight_common::Step::History
         ));
@@ -92,18 +92,19 @@ pub fn tell_of_damaged(coming: &Tree, inherited: &Tree, reporter: &Reporter) {
 pub(super) fn reason(refusal: Refusal) -> &'static str {
     match refusal {
         Refusal::Taken => {
-            "something else has its name, and stays: it may be newer work. To get this one, rename that, with its .lrcat-data folder if it has one, and try again"
+            "another file has its name, and was kept because it may be newer work. To restore this one, rename \
+             the other file (and its .lrcat-data folder, if it has one) and try again"
         }
         Refusal::OnlyCopy => "the library cannot rebuild it now, so this may be its only good copy",
         Refusal::Unavailable => NOT_IN_LIBRARY,
-        Refusal::Unseen => "it cannot be read here, or its folder cannot",
+        Refusal::Unseen => "it or its folder cannot be read",
         Refusal::Open => {
             "this catalog is open. Close its program. If that is not running, delete the .lock, -shm or writelock file beside the catalog"
         }
         Refusal::Excluded => {
-            "you have left its folder out of the backup. Take that back, or restore to another folder"
+            "you excluded its folder from the backup. Include it again, or restore to another folder"
         }
-        Refusal::Package => "it changes only together with the rest of its catalog",
+        Refusal::Package => "it can only be restored together with the rest of its catalog",
         Refusal::Conflict => {
             "this catalog was changed on two computers. The library has both. To get the other one here, rename this one, with its .lrcat-data folder if it has one, and fetch the shoot again"
         }
@@ -147,8 +148,8 @@ impl Done {
         );
         if !beside.is_empty() {
             reporter.notice(notice!(
-                "The folder has different files under some names. Nothing was overwritten, and these came \
-                 beside them: {}.",
+                "The folder already has different files with some of these names. Nothing was overwritten, and \
+                 these were restored beside them: {}.",
                 sample(&renamings(&beside))
             ));
         }

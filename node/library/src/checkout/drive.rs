@@ -54,7 +54,7 @@ impl Disk for Drive {
                     Ok(Found::LeftOut(Skip::Home.rule()))
                 }
                 _ if self.working.as_ref().is_some_and(|working| path.starts_with(working)) => {
-                    Ok(Found::LeftOut("in the working folder, which has its own count"))
+                    Ok(Found::LeftOut("in the working folder, which is counted separately"))
                 }
                 _ if folder.len() + name.len() >= PATH_MAX => {
                     Err(io::Error::other(format!("its path is longer than {PATH_MAX} bytes")))

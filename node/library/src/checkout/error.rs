@@ -16,14 +16,14 @@ pub enum WorkingError {
     #[error("this needs a working folder, and this computer has none")]
     NoWorkingFolder,
     #[error(
-        "the working folder {path} is not there. Plug its drive in, or name it again with `{}`",
+        "the working folder {path} is not there. Plug in its drive, or choose the folder again: {}",
         Step::Setting { key: "working.folder".into() }
     )]
     FolderGone { path: String },
     #[error(
-        "the folder {path} is not there. Mount its drive or share. If you have moved it, watch it where it is now, and \
-         stop watching the old path. \
-         If it is lost, make an empty folder there and watch that with the same options: then its files can be put back"
+        "the folder {path} is not there. Connect its drive or share. If you moved it, watch it in its new \
+         location and stop watching the old one. If it is lost, create an empty folder there and watch it with \
+         the same options, so that its files can be put back"
     )]
     WatchedFolderGone { path: String },
     #[error("the drive of the working folder does not answer")]
@@ -33,7 +33,7 @@ pub enum WorkingError {
     #[error("the working folder cannot be written to: {reason}")]
     FolderUnwritable { reason: String },
     #[error(
-        "'{shoot}' is not safe yet, or a drive or computer that keeps it does not answer, so nothing was removed"
+        "'{shoot}' is not safe yet, or one of its drives or computers is offline, so nothing was removed"
     )]
     NotSafeYet { shoot: String },
     #[error("the originals of {shoot} are one of its copies; nothing was removed")]

@@ -135,7 +135,7 @@ impl Run {
             all.filter(|(_, custody)| *custody == Custody::Kept).map(|(hash, _)| hash).collect()
         } else {
             let mut work =
-                Self::work(&self.of, Target::Nowhere, "checking what leaves the folder", &contents);
+                Self::work(&self.of, Target::Nowhere, "verifying the backup before files are removed", &contents);
             rebuildable(engine, &mut work, contents.clone()).await?
         };
         self.given.extend(contents.iter().map(|content| (content.hash, kept.contains(&content.hash))));

@@ -131,7 +131,7 @@ impl<'a> FolderWriter<'a> {
         if self.staging.is_some_and(is_verified) || hash_on_drive(path)? == file.hash {
             Ok(())
         } else {
-            Err(io::Error::other("it does not read back as it was written; that drive may be failing"))
+            Err(io::Error::other("it reads back differently than it was written, so that drive may be failing"))
         }
     }
 
@@ -254,7 +254,7 @@ impl Writer for FolderWriter<'_> {
         let (copy, to) = (self.prepared.remove(path).ok_or(io::ErrorKind::NotFound)??, self.at(path)?);
         if !sqlite::logs(&to).is_empty() && sqlite::is_database(&copy) {
             return Err(io::Error::other(
-                "the log of another state of this catalog lies beside it. Close its program",
+                "a log file from another version of this catalog is next to it. Close its program",
             ));
         }
         // A save right after the rename has another date, and so does not pass for this file.

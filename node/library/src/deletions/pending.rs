@@ -106,13 +106,13 @@ pub enum MoveError {
     SameShoot,
     #[error("there is a shoot '{name}' already; nothing was changed")]
     NameTaken { name: String },
-    #[error("no file of the shoot fits {what}; nothing was changed")]
+    #[error("no file of the shoot matches {what}; nothing was changed")]
     NothingFits { what: String },
     #[error("the new list of files cannot be stored: {reason}. No stored photo is affected")]
     ListNotStored { reason: String },
-    #[error("'{into}' cannot be protected well enough now, so the photos stay in '{shoot}', too")]
+    #[error("'{into}' cannot be fully backed up now, so the photos also stay in '{shoot}'")]
     InBoth { shoot: String, into: String },
-    #[error("an earlier move of these photos still waits for your other places; nothing was changed")]
+    #[error("an earlier move of these photos is still waiting for your other places; nothing was changed")]
     StillMoving,
 }
 
@@ -120,11 +120,11 @@ impl Explain for MoveError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::SameShoot => return None,
-            Self::NameTaken { .. } => notice!("to make one of the two: {}", Step::MergeShoots),
+            Self::NameTaken { .. } => notice!("to merge the two shoots: {}", Step::MergeShoots),
             Self::NothingFits { .. } => Step::FilesOfShoot.into(),
             Self::ListNotStored { .. } => Step::Status.into(),
             Self::InBoth { .. } => {
-                notice!("do what `{}` says; the move then finishes by itself", Step::Status)
+                notice!("follow the advice in `{}`. The move then finishes automatically", Step::Status)
             }
             Self::StillMoving => notice!("try again when `{}` says that both shoots are safe", Step::Status),
         })

@@ -46,7 +46,7 @@ pub enum RestoreError {
     #[error("the disk of the target folder is full (writing {0:?})")]
     Full(PathBuf),
     /// The bytes that came are not the file's.
-    #[error("what came for {path:?} is not the file that was kept: {why}")]
+    #[error("the restored data for {path:?} does not match the backup: {why}")]
     NotTheFile {
         /// Path below the target.
         path: PathBuf,
@@ -54,7 +54,7 @@ pub enum RestoreError {
         why: &'static str,
     },
     /// Every name beside it is taken.
-    #[error("{0:?} and {MAX_ATTEMPTS} names beside it are taken by other files")]
+    #[error("{0:?} and {MAX_ATTEMPTS} alternative names are already used by other files")]
     NoName(PathBuf),
     /// The file system refused.
     #[error("{path:?}: {source}")]

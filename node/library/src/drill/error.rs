@@ -8,9 +8,9 @@ use serde::Serialize;
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum DrillError {
-    #[error("there are no photos yet, so there is nothing to rehearse")]
+    #[error("there are no photos yet, so there is nothing to test")]
     NoPhotos,
-    #[error("the drill was interrupted; nothing was changed")]
+    #[error("the restore test was interrupted; nothing was changed")]
     Interrupted,
 }
 
@@ -18,7 +18,7 @@ impl Explain for DrillError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NoPhotos => Step::IngestCard.into(),
-            Self::Interrupted => "run it again: it begins anew".into(),
+            Self::Interrupted => "run it again to start over".into(),
         })
     }
 }

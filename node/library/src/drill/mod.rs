@@ -186,7 +186,7 @@ async fn hold(
     {
         if let Err(error) = rehearse_recovery(&node, &tended, reporter).await {
             let error = notice!(
-                "the bucket {} would be no way back into the library: {}",
+                "you could not recover the library from the bucket {}: {}",
                 public(&node.name),
                 public(&error)
             );

@@ -68,8 +68,9 @@ impl Alarm {
         };
         notice!(
             "ransomware",
-            "{} or more in {} stopped being photos, as after ransomware or on a failing drive. The library has them as they were on {}, \
-             and keeps the damage out. Disconnect the computer that did it, then bring them back with `{}`. If you did this yourself: `{}`",
+            "{} or more in {} are damaged. The cause may be ransomware or a failing drive. Your backup has them \
+             as they were on {}, and is not affected. Disconnect the computer that did it, then restore them: \
+             {}. If you changed them yourself: {}",
             public(&counted(self.photos, "photo", "photos")),
             plain(&self.folder),
             public(&self.last_good.local()),

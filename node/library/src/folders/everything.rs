@@ -102,7 +102,7 @@ async fn exports(
         if leave_files_of_renamed(engine, &mut export, &found).await? {
             if export.items().next().is_some() {
                 reporter.notice(format!(
-                    "{} went on under another name. Only the files that the later folder never had come back under this one.",
+                    "{} was later renamed. Only files that the renamed folder never had are restored under this name.",
                     export.at.path()
                 ));
             }
@@ -111,7 +111,7 @@ async fn exports(
             && export.items().next().is_some()
         {
             reporter.notice(format!(
-                "Of your former working folder {}, only what the later one lacks comes back.",
+                "From your former working folder {}, only files that the later one lacks are restored.",
                 export.at.path()
             ));
         }

@@ -169,7 +169,7 @@ impl Export {
     pub(crate) fn announce(&self, studios: &Studios, reporter: &Reporter) {
         self.at.announce(studios, reporter);
         if let Some(name) = self.below.strip_suffix('/') {
-            reporter.notice(format!("It comes back as the folder {name}."));
+            reporter.notice(format!("It is restored as the folder {name}."));
         }
     }
 
@@ -195,8 +195,7 @@ impl Export {
         if freed > 0 {
             let files = counted(freed, "file that was", "files that were");
             reporter.notice(format!(
-                "Left out: {files} freed in {}. Freed files come back with their shoots, unless you have \
-                 deleted them.",
+                "Skipped {files} that you freed in {}. To get freed files back, restore their shoots.",
                 self.at.path()
             ));
         }

@@ -221,8 +221,8 @@ impl FolderAt {
         reporter.notice(format!("{} on {studio}, as it was on {time}.", self.path()));
         if self.history.line(self.mark.id).has_gaps || studios.has_unread_pages {
             reporter.notice(notice!(
-                "A part of the history is missing here, so files may be left out or lie at older paths. \
-                 `{}` brings back every photo.",
+                "Part of the history is missing here, so some files may be skipped or restored to older paths. \
+                 To restore every photo: {}",
                 Step::RestoreAll
             ));
         }
@@ -242,7 +242,7 @@ pub fn left_out(tree: &Tree) -> impl Iterator<Item = String> {
 pub enum FolderError {
     #[error("the library has no history of such a folder; nothing was changed")]
     NoHistory,
-    #[error("the history of that folder begins later, on {first}; nothing was changed")]
+    #[error("the history of that folder begins on {first}; nothing was changed")]
     HistoryBeginsLater { first: String },
     #[error("the catalog {path} is open in its program; nothing was changed")]
     CatalogIsOpen { path: String },
@@ -256,7 +256,7 @@ impl Explain for FolderError {
                     .into()
             }
             _ => notice!(
-                "`{}` lists the folders and their moments; `{}` brings back the photos by shoot",
+                "`{}` lists the folders and their snapshots. To restore photos by shoot: {}",
                 Step::History,
                 Step::RestoreAll
             ),

@@ -24,7 +24,7 @@ use crate::store::with_store;
 const MAX_SPAN_NS: u64 = 7 * 86_400 * 1_000_000_000;
 
 /// Names the photos that were taken in without a working copy.
-const IN_NO_FOLDER: &str = "photos that were taken in without a working copy";
+const IN_NO_FOLDER: &str = "photos that were imported without a working copy";
 
 /// The photos of a shoot in one job folder.
 struct Part {

@@ -89,9 +89,8 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
     }
     if has_old_copy {
         checkout.reporter.notice(notice!(
-            "This folder was an older copy, so it may still have files that you renamed or removed since, \
-             such as sidecars beside the wrong photos. To be rid of them, go back to its last good moment: \
-             `{}` lists the moments.",
+            "This folder was an older copy, so it may still have files that you renamed or removed since, such \
+             as sidecars next to the wrong photos. To remove them, go back to its last good snapshot: {}",
             Step::History
         ));
     }
@@ -187,8 +186,8 @@ impl Absent {
 /// Also names what has changed around that time in formats whose damage cannot be told from an edit.
 async fn tell_of_alarm(checkout: &Checkout, last_good: AsOf) -> Result<(), Failure> {
     checkout.reporter.notice(format!(
-        "Files in this folder were damaged after {}, perhaps by ransomware. They come back in their last \
-         good state.",
+        "Files in this folder were damaged after {}, perhaps by ransomware. Their last good versions are being \
+         restored.",
         last_good.local()
     ));
     let since_ns = (last_good.0.saturating_sub(BEFORE_ALARM_MS) as i64).saturating_mul(1_000_000);
@@ -204,8 +203,8 @@ async fn tell_of_alarm(checkout: &Checkout, last_good: AsOf) -> Result<(), Failu
     let unsure = checkout.mounted.folder.with(move |folder| folder.recorded(is_unsure)).await?;
     if !unsure.is_empty() {
         checkout.reporter.notice(notice!(
-            "These changed around that time and stay as last saved, since Safelight cannot tell whether they are \
-             damaged: {}. Open them. If one is damaged, restore that file from an earlier time: `{}` lists the times.",
+            "These files changed around that time, and Safelight cannot tell whether they are damaged, so it \
+             left them alone: {}. Open them to check. If one is damaged, restore it from an earlier time: {}",
             sample(&Vec::from_iter(unsure.keys().map(|path| text(path)))),
             Step::History
         ));

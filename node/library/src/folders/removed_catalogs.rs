@@ -104,7 +104,8 @@ fn last_save_ms(folder: &Folder, catalog: &[u8], contents: &BTreeSet<Hash>) -> R
 
 fn needs_a_time(catalog: &[u8]) -> Failure {
     Failure::usage(format!(
-        "the files of the catalog '{}' can only come back together. Restore it as it was at a time that you choose, with --as-of",
+        "the files of the catalog '{}' can only be restored together. Restore it as it was at an earlier time, \
+         with --as-of",
         text(catalog)
     ))
     .next(Step::History)

@@ -143,7 +143,8 @@ pub(super) fn tell_of_rival_catalogs(coming: &Tree, checkout: &Checkout) {
     let rivals = Vec::from_iter(catalogs.into_iter().filter(|path| path.contains(" (other ")));
     if !rivals.is_empty() {
         checkout.reporter.notice(notice!(
-            "Two different catalogs have the same name, so one comes back as {}. Open both to see which has your latest work.",
+            "Two different catalogs have the same name, so one is restored as {}. Open both to see which has \
+             your latest work.",
             sample(&rivals)
         ));
     }

@@ -102,8 +102,8 @@ impl Former {
                 path
             )),
             Self::NotFound => Some(notice!(
-                "Your former working folder {} was not found, and is no longer backed up. If it turns up, it may have \
-                 work that the library lacks, so watch it: {}",
+                "Your former working folder {} was not found, and is no longer backed up. If you find it, watch \
+                 it, because it may have newer work: {}",
                 path,
                 Step::WatchJobs { folder: path.display().to_string() }
             )),
@@ -153,8 +153,8 @@ pub async fn tell_of_other_studios(folder: &Folder, reporter: &Reporter) -> Resu
     let names = BTreeSet::from_iter(others.map(|one| studios.name(one.studio)));
     if !names.is_empty() && matches!(folder.with(count).await?, Totals { files: 0, missing: 0, .. }) {
         reporter.notice(notice!(
-            "Nothing is missing in this empty folder. The library has the working folders of {}. If this \
-             computer replaces one, say `{}`, then restore again.",
+            "Nothing is missing from this empty folder. The library has the working folders of {}. If this \
+             computer replaces one of them, take it over: {}. Then restore again.",
             sample(&Vec::from_iter(names)),
             Step::Takeover
         ));

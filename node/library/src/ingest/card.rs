@@ -83,7 +83,8 @@ impl CardVerdict {
     pub fn notices(&self) -> Vec<Notice> {
         let of_causes = self.causes().filter_map(|cause| match cause {
             Cause::OnLeavingDrive => Some(notice!(
-                "A drive that is being retired does not count for a card. Keep the card until your other drives protect it."
+                "A drive that is being retired does not count as a backup of this card. Keep the card until your \
+                 other drives have its photos."
             )),
             Cause::StoppedWorker => {
                 Some(notice!("Part of Safelight has stopped. Keep the card, restart Safelight, and add the card again."))
@@ -134,7 +135,7 @@ pub fn reliance(names: &[String]) -> Option<Notice> {
     (!names.is_empty()).then(|| {
         notice!(
             "relies-on-silent",
-            "These photos are safe only with {}, which answered in the last ten minutes, but does not answer now.",
+            "These photos depend on {}, which was online in the last ten minutes but is offline now.",
             sample(names)
         )
     })

@@ -159,7 +159,7 @@ impl Describer {
         let unused = self.options.clocks.keys().filter(move |body| !is_met(body));
         unused.map(|body| {
             notice!(
-                "No new photo comes from a camera '{}', so {} changed no date for it.",
+                "No new photo is from a camera called '{}', so {} did not change any date.",
                 body,
                 terminal("--clock", "the correction")
             )

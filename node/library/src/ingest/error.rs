@@ -15,24 +15,24 @@ pub enum IngestError {
     NoShootName,
     #[error("the shoot's name is longer than {most_bytes} bytes")]
     LongShootName { most_bytes: usize },
-    #[error("this computer does not know the library well enough yet to take photos in")]
+    #[error("this computer cannot import photos yet, because it is still loading the library")]
     NotReady,
-    #[error("interrupted. What was stored before stays stored; keep the card")]
+    #[error("interrupted. The files imported so far are stored. Keep the card")]
     Interrupted,
     #[error("everything is stored, and is still being copied to other places")]
     WaitInterrupted,
     #[error(
-        "every drive of this computer failed; what was stored before stays stored. The last one: {reason}"
+        "every drive of this computer failed. The files imported so far are stored. The last error was: {reason}"
     )]
     NoDriveLeft { reason: String },
     #[error(
-        "every drive of this computer is being retired and takes nothing new; what was stored before stays stored. Take these files \
-         in on another studio, or add a drive here to take the retirement back"
+        "every drive of this computer is being retired, so it cannot store new files. The files imported so far \
+         are stored. Import the rest on another studio, or add a drive here to cancel the retirement"
     )]
     DrivesRetired,
     #[error("no backup drive is plugged into this computer, so nothing new can be stored")]
     DrivesAway,
-    #[error("this computer does not belong to the library any more, so these photos are not in it")]
+    #[error("this computer no longer belongs to the library, so these photos are not backed up")]
     NotAMember,
 }
 
@@ -40,18 +40,18 @@ impl Explain for IngestError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NoPhotos { .. } => {
-                "look whether the photos show up there, then try again; keep the cards".into()
+                "keep the cards. Check that the photos appear in that folder, then try again".into()
             }
             Self::NoShootName => terminal("--shoot \"2026-11-21 Smith wedding\"", "type its name"),
             Self::NotReady => "start one of the other computers, and try again in a minute".into(),
-            Self::Interrupted => "run it again: nothing is stored twice".into(),
+            Self::Interrupted => "run it again. Nothing is stored twice".into(),
             Self::WaitInterrupted => Step::Status.into(),
             Self::NoDriveLeft { .. } => Step::Volumes.into(),
             Self::DrivesRetired => {
-                "keep the card. Add a drive, or take it in on another computer if this one is leaving".into()
+                "keep the card. Add a drive, or import it on another computer if this one is being retired".into()
             }
             Self::DrivesAway => "keep the card, plug your backup drive in, and try again".into(),
-            Self::NotAMember => "keep the card, and take it in on another computer".into(),
+            Self::NotAMember => "keep the card, and import it on another computer".into(),
             _ => return None,
         })
     }

@@ -16,7 +16,7 @@ use crate::context::Library;
 use crate::listing::kind::Kind;
 
 const UNFINISHED: &str =
-    "this card or folder is not copied completely. If that was stopped, take it in again";
+    "this card or folder was not copied completely. If the import was stopped, import it again";
 
 /// The cards of one ingest that are in the backlog, each with its path.
 pub type OpenCards = Vec<(PathBuf, Inlet)>;

@@ -323,7 +323,7 @@ async fn ingest_with(
     tokio::task::spawn_blocking(memory::release_free_memory);
     if waits_for_card && stored && taken.failed.is_empty() {
         reporter.notice(
-            notice!("Copied and verified here. Keep the cards until the photos are at other places, too.")
+            notice!("Copied and verified here. Keep the cards until the photos are also backed up off-site.")
                 .coded(COPIED),
         );
     }
@@ -373,7 +373,7 @@ pub async fn find_or_name(
         .map_err(Failure::from)?;
     let reader = ReadingPublic(reader.ok_or_else(|| Failure::from(IngestError::NotReady))?);
     let sealed_name = seal_text(&reader, engine.library_id, SHOOT_NAME, &name, random)
-        .map_err(|error| Failure::from(NodeError::broke_off("sealing the shoot's name", error)))?;
+        .map_err(|error| Failure::from(NodeError::broke_off("encrypting the shoot's name", error)))?;
     let (id, rule) = whole.unwrap_or_else(|| (ShootId(random_array(random)), rule));
     Ok(Shoot { id, name, sealed_name, rule, reader, archive_rank: 0 })
 }

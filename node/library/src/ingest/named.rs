@@ -50,8 +50,8 @@ impl Named {
     /// Why it counts as failed, all in all.
     fn missing(&self) -> Option<Notice> {
         let empty = || match self.has_own {
-            true => notice!("there is nothing in it but Safelight's own data"),
-            false => notice!("there is no file in it"),
+            true => notice!("it contains only Safelight's own data"),
+            false => notice!("it contains no files"),
         };
         self.trouble.clone().or_else(|| (!self.gave).then(empty))
     }
@@ -72,8 +72,8 @@ pub fn conclude(named: &[Named], mut tally: Tally) -> Result<Tally, Failure> {
         let (taken, failed) = tally.of_root(root);
         let failed = failed + path.failed;
         let lacks = (failed > 0)
-            .then(|| notice!("{} not taken in", public(&counted(failed, "file was", "files were"))));
-        let own = path.has_own.then(|| notice!("Safelight's own data lies there"));
+            .then(|| notice!("{} not imported", public(&counted(failed, "file was", "files were"))));
+        let own = path.has_own.then(|| notice!("it contains Safelight's own data"));
         let (copied, problem) = (missing.is_none() && lacks.is_none(), missing.or(lacks).or(own));
         tally.sources.push(IngestSourceDoc {
             path: shown,

@@ -21,8 +21,8 @@ pub(super) async fn report(engine: &Arc<Engine>, own: &str, photos: Vec<Content>
     if !others.is_empty() {
         reporter.notice(notice!(
             "photos-of-other-shoots",
-            "Some of these photos were already in {}, and are now in '{}', too. If they belong to another client, remove them before \
-             you send this shoot{}.",
+            "Some of these photos were already in {}, and are now in '{}' too. If they belong to another client, \
+             remove them before you send this shoot{}.",
             sample(&Vec::from_iter(others)),
             plain(own),
             terminal(". Next time, --only-new leaves them out", "")

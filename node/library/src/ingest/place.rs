@@ -70,7 +70,8 @@ pub struct Placement {
 /// Not even the smallest roll finds room for one whole copy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "no room: the backup drives that are plugged in have {} free, and one copy needs {}. Plug in or add another, or make room",
+    "not enough room: the connected backup drives have {} free, and one copy needs {}. Plug in or add another \
+     drive, or make room",
     units::bytes(*.room),
     units::bytes(*.needed)
 )]

@@ -180,7 +180,7 @@ async fn wait_for(
                 let (rolls, asked) = (judged.rolls.clone(), Arc::clone(engine));
                 if let Some(remedy) = engine.core.ask(move |node| remedy(node, &asked, &rolls)).await? {
                     reporter.notice(notice!(
-                        "These photos cannot become safe as things are. What would help: {}",
+                        "These photos cannot be fully backed up yet. To fix that, {}",
                         remedy
                     ));
                 }
@@ -243,7 +243,7 @@ fn remedy(node: &Node, engine: &Engine, rolls: &BTreeSet<RollId>) -> Option<Noti
 fn progress(now: &Standing, most: u64, delay: Option<String>) -> Progress {
     let hours = delay.map(|delay| format!(" {delay}")).unwrap_or_default();
     let on_the_way =
-        (!now.waiting.is_empty()).then(|| format!("on the way to {}{hours}", now.waiting.join(", ")));
+        (!now.waiting.is_empty()).then(|| format!("copying to {}{hours}", now.waiting.join(", ")));
     let notes: Vec<String> = on_the_way.into_iter().chain(waits_for(&now.absent)).collect();
     Progress {
         phase: ingest::PROTECTING.into(),
@@ -259,8 +259,8 @@ fn progress(now: &Standing, most: u64, delay: Option<String>) -> Progress {
 fn waits_for(absent: &[String]) -> Option<String> {
     let (last, rest) = absent.split_last()?;
     Some(match rest {
-        [] => format!("waits for {last}, who is not there now"),
-        _ => format!("waits for {} and {last}, who are not there now", rest.join(", ")),
+        [] => format!("is waiting for {last}, which is offline"),
+        _ => format!("is waiting for {} and {last}, which are offline", rest.join(", ")),
     })
 }
 
@@ -269,14 +269,14 @@ fn waits_for_a_studio(unaccepted: u64, is_studio: bool) -> Notice {
     let size = bytes(unaccepted);
     match is_studio {
         true => notice!(
-            "{} of this shoot came in on a vault and are not protected before you accept them: {}. Keep \
+            "{} of this shoot were imported on a vault, and are not protected until you accept them: {}. Keep \
              the cards.",
             public(&size),
             Step::Inbox
         ),
         false => notice!(
-            "{} of this shoot are not protected yet: this computer took in more than others keep before a studio \
-             accepts it. Keep the card, and ask for `{}` on a studio.",
+            "{} of this shoot are not protected yet, because this computer has reached its limit for unapproved \
+             photos. Keep the card, and ask the owner to run `{}` on a studio.",
             public(&size),
             Step::AcceptInbox
         ),

@@ -36,19 +36,18 @@ pub enum ReadError {
     Changed,
     /// It was read twice, and came differently.
     #[error(
-        "it reads differently each time, so nobody knows which is right; its card, reader or cable is damaged: keep it, and try \
-         another reader"
+        "it reads differently each time, so the card, reader or cable is faulty. Keep the card, and try another reader"
     )]
     Differs,
     /// A second reading would come from memory, and prove nothing.
     #[error(
-        "it cannot be read twice, because this computer answers from its memory for that drive; take it in without \
-         reading twice"
+        "it cannot be read twice, because this computer caches that drive in memory. Import it without reading twice"
     )]
     Cached,
     /// It ends early, and nobody has changed it.
     #[error(
-        "only {came} of its {told} bytes can be read; its card or drive may be damaged: keep it, and try another reader"
+        "only {came} of its {told} bytes can be read, so the card or drive may be damaged. Keep it, and try \
+         another reader"
     )]
     Short {
         /// Bytes that came.
@@ -355,7 +354,7 @@ fn retried(mut call: impl FnMut() -> io::Result<usize>) -> io::Result<usize> {
 }
 
 fn cancelled() -> ReadError {
-    ReadError::Io(io::Error::other("the ingest was broken off"))
+    ReadError::Io(io::Error::other("the import was interrupted"))
 }
 
 #[cfg(test)]

@@ -71,7 +71,7 @@ pub(super) async fn add_passed_over(
     let entries = twins(engine, contents, |_, _| true).await?;
     if is_card && entries.len() < distinct {
         let why =
-            notice!("some of its files were deleted from their shoot while it was read. Take it in again");
+            notice!("some of its files were deleted from their shoot while it was read. Import it again");
         taken.sources.iter_mut().for_each(|source| _ = source.problem.get_or_insert_with(|| why.clone()));
     }
     entries.into_values().for_each(|(roll, place)| files.add(roll, [place]));

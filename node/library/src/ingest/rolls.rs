@@ -189,7 +189,7 @@ impl Worker {
     pub(super) fn give_up(&mut self, fault: VolumeFault) -> Result<Vec<Source>, Failure> {
         let VolumeFault { volume, error } = fault;
         self.reporter.notice(notice!(
-            "A drive failed, so its photos are read and stored again without it: {}",
+            "A drive failed, so its photos are being imported again onto your other drives: {}",
             error.notice()
         ));
         self.last_fault = error.notice();

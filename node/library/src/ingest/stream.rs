@@ -135,7 +135,7 @@ impl Stream {
 
     fn take_room(&mut self, bytes: usize) -> Result<(), Fault> {
         if bytes as u64 > self.room() {
-            return Err(Fault::Stop(broke_off("it is longer than was foreseen")));
+            return Err(Fault::Stop(broke_off("it grew while it was read")));
         }
         self.position += bytes as u64;
         Ok(())

@@ -44,7 +44,7 @@ impl Snapshot {
             source.problem.get_or_insert_with(|| {
                 notice!(
                     "card-changed",
-                    "it has new files now, or is another card. Take it in before you format it"
+                    "it has new files now, or is another card. Import it before you format it"
                 )
             });
         }

@@ -244,7 +244,7 @@ impl Worker {
                 self.total.by_rule.count(Fate::LeftOut(skip.rule()), skip.files());
                 match skip {
                     Skip::Litter(name, _) => drop(self.total.left_out.insert(name)),
-                    Skip::Home => self.reporter.notice(format!("In {path} is left out: {skip}")),
+                    Skip::Home => self.reporter.notice(format!("Skipped in {path}: {skip}")),
                     _ => self.reporter.notice(format!("{path} is left out: {skip}")),
                 }
             }

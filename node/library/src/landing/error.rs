@@ -13,31 +13,31 @@ use serde::Serialize;
 pub enum ReceiveError {
     #[error("the file was not received: it is larger than {most}")]
     FileTooLarge { most: String },
-    #[error("a file was not received: there is too little room on the disk with Safelight's data folder")]
+    #[error("a file was not received, because the disk with Safelight's data folder is too full")]
     NoRoomToReceive,
-    #[error("the file was not received: too many others are being sent or wait to be stored")]
+    #[error("the file was not received, because too many other uploads are in progress")]
     TooManyArrivals,
-    #[error("the file was not received: the landing folders list {most} files already")]
+    #[error("the file was not received, because the landing folders already list {most} files")]
     TooManyListed { most: u64 },
-    #[error("the file was cut off on its way, and is not in the library")]
+    #[error("the upload was interrupted, so the file is not in the library")]
     CutOff,
-    #[error("the file was not received: it is longer than its sender said")]
+    #[error("the file was not received, because it is larger than announced")]
     LongerThanSaid,
-    #[error("this name is empty, too long, or leads out of its folder, so nothing was changed")]
+    #[error("this name is empty too long, or points outside its folder, so nothing was changed")]
     UnusableName,
     #[error("there is no such upload, or it has expired")]
     NoUpload,
-    #[error("this upload goes on at byte {offset}")]
+    #[error("this upload continues at byte {offset}")]
     WrongOffset { offset: u64 },
     #[error("there is no such file or folder")]
     NotListed,
-    #[error("the folder above it does not exist, so nothing was changed")]
+    #[error("its parent folder does not exist, so nothing was changed")]
     NoFolderAbove,
     #[error("something else has this name already, so nothing was changed")]
     NameInUse,
-    #[error("what has this name is not what the request expects, so nothing was changed")]
+    #[error("the existing file or folder is not the one that the request expects, so nothing was changed")]
     NotAsExpected,
-    #[error("nothing was changed: files are added, moved and removed only within one landing folder")]
+    #[error("files can be added, moved and removed only within one landing folder, so nothing was changed")]
     ReadOnly,
     #[error("the file was not received, because it cannot be written: {reason}")]
     CannotReceive { reason: String },
@@ -46,10 +46,10 @@ pub enum ReceiveError {
 impl Explain for ReceiveError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::FileTooLarge { .. } => notice!("keep it, and take it in from a drive: {}", Step::Ingest),
+            Self::FileTooLarge { .. } => notice!("keep it, and import it from a drive: {}", Step::Ingest),
             Self::NoRoomToReceive => "keep it, and send it again when twice its size is free there".into(),
             Self::TooManyArrivals => "keep it, and send it again in a minute".into(),
-            Self::TooManyListed { .. } => "delete old folders there; the library keeps their files".into(),
+            Self::TooManyListed { .. } => "delete old folders there. The library keeps their files".into(),
             Self::CutOff | Self::LongerThanSaid | Self::NoUpload => "send the file again".into(),
             Self::UnusableName | Self::NameInUse => "choose another name".into(),
             Self::ReadOnly => notice!("`{}` lists those folders", Step::Landing),

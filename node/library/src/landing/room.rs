@@ -74,8 +74,8 @@ impl Room {
     pub fn trouble(&self) -> Option<String> {
         self.claimed.lock().refused.filter(|(at, _)| at.elapsed() < TOLD_FOR)?;
         Some(String::from(
-            "a file from a phone or browser was refused, and is not in the library: free some room on \
-             the disk with Safelight's data folder, and send it again",
+            "A file from a phone or browser was refused, and is not in the library. Free some space on the disk \
+             with Safelight's data folder, and send it again",
         ))
     }
 }

@@ -79,10 +79,10 @@ impl FromStr for AsOf {
         millis.map(Self).ok_or_else(|| {
             if text.contains(':') && Self::read(&format!("yesterday {}", text.trim()), Local::now()).is_some()
             {
-                return format!("{text} is still to come today; write \"yesterday {text}\", or add a date");
+                return format!("{text} is later today. Write \"yesterday {text}\", or add a date");
             }
             ambiguity(text).unwrap_or(format!(
-                "'{text}' is no time; write 2026-11-21, \"2026-11-21 14:30\", yesterday or \"2h ago\""
+                "'{text}' is not a valid time. Write 2026-11-21, \"2026-11-21 14:30\", yesterday or \"2h ago\""
             ))
         })
     }

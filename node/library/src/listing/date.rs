@@ -73,7 +73,7 @@ impl FromStr for Period {
             .map(|millis| Self { text: text.to_owned(), millis });
         period.ok_or_else(|| {
             ambiguity(from).or(ambiguity(to)).unwrap_or(format!(
-                "'{text}' is no date; write 2026, 2026-11, 2026-11-21 or 2026-06..2026-08"
+                "'{text}' is not a valid date. Write 2026, 2026-11, 2026-11-21 or 2026-06..2026-08"
             ))
         })
     }
@@ -91,7 +91,7 @@ pub(super) fn span(date: &str) -> Option<Range<i64>> {
 pub(super) fn ambiguity(date: &str) -> Option<String> {
     let both: [Range<i64>; 2] = readings(date).try_into().ok()?;
     let [one, other] = both.map(|span| clock(span.start).format("%-d %B %Y"));
-    Some(format!("'{date}' can mean {one} or {other}; write the month's name"))
+    Some(format!("'{date}' can mean {one} or {other}. Write the month's name"))
 }
 
 /// What a date can mean, with its year first or last, and perhaps a time behind it. With dots the day comes before the month.

@@ -36,7 +36,7 @@ impl Template {
         } else if text.contains("%M") && !["%H", "%I", "%-H", "%-I"].iter().any(|hour| text.contains(hour)) {
             Some("%M is the minute. For the month, write %m.")
         } else if example == self.sample(2, TAKEN_MS + 1000) {
-            Some("many photos get this same name, with (2), (3) and so on. Add {stem} or {seq}.")
+            Some("many photos would get this same name, with (2), (3) and so on. Add {stem} or {seq}.")
         } else {
             None
         }

@@ -122,7 +122,7 @@ impl Case {
             None => Ok(Self::AsItIs),
             Some("lower") => Ok(Self::Lower),
             Some("upper") => Ok(Self::Upper),
-            Some(other) => Err(format!("'{other}' is no format for a text; write lower or upper")),
+            Some(other) => Err(format!("'{other}' is not a text format. Write lower or upper")),
         }
     }
 
@@ -149,7 +149,7 @@ impl Part {
                 let tried =
                     formatted(NaiveDateTime::default(), format).map(|_| Self::Date(format.to_owned()));
                 tried.ok_or_else(|| {
-                    format!("'{format}' is no format for a date; write one such as %Y-%m-%d_%H%M%S")
+                    format!("'{format}' is not a date format. Write one such as %Y-%m-%d_%H%M%S")
                 })
             }
             "sub" => digits(2).map(Self::Sub),
@@ -161,8 +161,8 @@ impl Part {
             "serial" => word(Word::Serial),
             "stem" => word(Word::Stem),
             "card" => word(Word::Card),
-            "ext" => Err("{ext} comes last, so that a photo and its edits keep one name".into()),
-            _ => Err(format!("{{{token}}} is not known; there are: {TOKENS}")),
+            "ext" => Err("{ext} must come last, so that a photo and its edits keep the same name".into()),
+            _ => Err(format!("{{{token}}} is not a placeholder. The placeholders are: {TOKENS}")),
         }
     }
 }
@@ -176,7 +176,7 @@ impl FromStr for Template {
         }
         if text.starts_with('/') || text.split('/').any(|name| name == "..") {
             return Err(
-                "a template names files inside the folder: it cannot begin with / or contain ..".into()
+                "a template cannot begin with / or contain .., because files must stay inside the folder".into()
             );
         }
         let (mut parts, mut rest) = (Vec::new(), text);
@@ -192,7 +192,7 @@ impl FromStr for Template {
             parts.extend([Part::Literal(before.to_owned()), Part::parse(token, format)?]);
             rest = after;
         }
-        Err(format!("a template ends with {{ext}}, as in {DEFAULT}"))
+        Err(format!("a template must end with {{ext}}, as in {DEFAULT}"))
     }
 }
 

@@ -36,7 +36,7 @@ pub async fn lack(
 ) -> Result<Option<Notice>, Failure> {
     let Some(wanted) = contents(engine, files).await? else {
         return Ok(Some(notice!(
-            "Keep the card: your rule counts on originals, and this computer cannot see them."
+            "Keep the card: your originals count as one copy, and this computer cannot find them."
         )));
     };
     let mut folders = with_store(engine, present).await?;
@@ -65,11 +65,14 @@ pub async fn lack(
         .await?;
     let advice = match folders.len() < present {
         true => notice!(
-            "Originals do not count on the same drive as their backup: plug in your backup drive, make room on it, or add one"
+            "Originals do not count as a copy when their backup is on the same drive. Plug in your backup drive, \
+             make room on it, or add one"
         )
         .offering(Step::AddVolume),
         false => notice!(
-            "If its files are on a photo drive, plug that in. Otherwise take the card in with a working folder that has room: {}. If you have removed its files there, put the shoot back: {}. If one is damaged there: {}",
+            "If the files are on a photo drive, plug it in. Otherwise choose a working folder with enough space, \
+             and import the card again: {}. If you removed the files there, restore the shoot: {}. If one is \
+             damaged there: {}",
             Step::WorkingFolder,
             Step::RestoreShoot,
             Step::Status

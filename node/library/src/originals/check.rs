@@ -69,7 +69,7 @@ pub async fn check_now(library: &Arc<Library>, reporter: &Reporter) -> Result<bo
                     .notice(format!("The originals in {name} were not all read. Is their drive plugged in?"))
             }
             Some(0) if !folder.holds_damage() => {
-                reporter.notice(format!("The originals in {name} are sound."))
+                reporter.notice(format!("The originals in {name} are intact."))
             }
             Some(bad) => {
                 is_sound = false;

@@ -154,9 +154,10 @@ impl Folders {
         let mut parts = all.iter().filter(|part| part.originals.folder == folder);
         let (why, remedy) = match fault {
             Fault::FolderGone => (
-                "the folder with its originals is gone".into(),
+                "The folder with the originals is missing".into(),
                 notice!(
-                    "plug in the drive with {}, or put its files back from the overview. If you do without that folder, stop protecting it: {}",
+                    "plug in the drive with {}, or put its files back from the overview. If you no longer use \
+                     that folder, stop protecting it: {}",
                     path,
                     Step::Watches
                 ),
@@ -164,10 +165,11 @@ impl Folders {
             Fault::Missing(files) => (
                 format!(
                     "{} missing, changed or damaged",
-                    counted(files, "of its originals is", "of its originals are")
+                    counted(files, "original is", "originals are")
                 ),
                 notice!(
-                    "put the files back into {}: `{}`. If that folder has your newest work, keep it as it is instead: `{}`",
+                    "they are still in your backup. Put the files back into {}: {}. If that folder has your \
+                     newest work, keep it as it is instead: {}",
                     path,
                     Step::RefillFolder { path: quoted(path) },
                     Step::ForgetInFolder { path: quoted(path) }
@@ -176,9 +178,9 @@ impl Folders {
             Fault::Damaged => {
                 let file = parts.find_map(|part| part.damaged.clone()).unwrap_or_default();
                 (
-                    "at least one of its originals looks damaged".into(),
+                    "At least one original looks damaged".into(),
                     notice!(
-                        "check {} in {}. If it does not open, bring back the save before: `{}`. If it is fine: `{}`",
+                        "check {} in {}. If it does not open, restore the previous version: {}. If it is fine: {}",
                         file,
                         path,
                         Step::RefillFile { path: quoted(path), file: file.clone() },
@@ -187,32 +189,33 @@ impl Folders {
                 )
             }
             Fault::Unreadable => (
-                "some of its originals cannot be read".into(),
+                "Some originals cannot be read".into(),
                 notice!(
-                    "check {} in {}. If it does not open, delete it there and bring it back. Then have all read again: {}",
+                    "check {} in {}. If it does not open, delete it there and restore it. Then check your drives \
+                     again: {}",
                     parts.find_map(|part| part.unreadable.clone()).unwrap_or_default(),
                     path,
                     Step::Verify
                 ),
             ),
             Fault::Unchecked => (
-                "its originals have not been checked for half a year".into(),
-                notice!("plug in the drive with {}, and leave it in until it has been read", path),
+                "The originals have not been checked for six months".into(),
+                notice!("plug in the drive with {}, and leave it connected until Safelight has checked it", path),
             ),
             Fault::MayShareDrive => (
-                "its originals are on an unplugged drive, and the new backup drive of another computer may be that same drive".into(),
-                notice!("plug the drive with {} into this computer once, so that Safelight can tell", path),
+                "The originals are on an unplugged drive, which may be another computer's new backup drive".into(),
+                notice!("plug the drive with {} into this computer once, so that Safelight can identify it", path),
             ),
             Fault::SharesDrive if self.evidence[folder].location.device.contains('?') => (
-                "Safelight cannot tell whether its originals and a backup of them are on different drives".into(),
+                "Safelight cannot tell whether the originals and their backup are on different drives".into(),
                 notice!(
-                    "add a further backup drive or place, so that your backups meet the rule without the originals in {}",
+                    "add another backup drive or place, so that you have enough copies without the originals in {}",
                     path
                 )
                 .offering(Step::AddVolume),
             ),
             Fault::SharesDrive => (
-                "its originals and a backup of them share a drive".into(),
+                "The originals and their backup share a drive".into(),
                 notice!("plug in your backup drive, make room on it, or add one that does not hold {}", path)
                     .offering(Step::AddVolume),
             ),

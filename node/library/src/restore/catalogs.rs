@@ -60,7 +60,7 @@ impl Work<'_> {
                 for (roll, obstacle) in &unread {
                     let shown = format!("{} files ({})", roll.files, roll.roll.short());
                     let shown = folder.map_or(shown.clone(), |folder| format!("{folder}/{shown}"));
-                    self.fail(&shown, notice!("the list of files has not come; {}", obstacle.why));
+                    self.fail(&shown, notice!("the list of files has not arrived; {}", obstacle.why));
                 }
                 return Ok(found);
             }
@@ -162,7 +162,7 @@ impl Work<'_> {
             match self.catalog_from_shards(roll).await? {
                 Ok((mut catalog, _)) => {
                     hide(&mut catalog, hidden);
-                    let other = || "it is not the one that is known here".into();
+                    let other = || "it does not match the library's record".into();
                     return Ok(if catalog == *known { Ok(()) } else { Err(other()) });
                 }
                 Err(obstacle) if obstacle.hope && self.pause(obstacle.is_outage).await? => {}

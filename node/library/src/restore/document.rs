@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Stands above [`RestoreDoc::earlier_versions`].
-pub const EARLIER_VERSIONS: &str = "Back in an earlier version, since the newest cannot be read";
+pub const EARLIER_VERSIONS: &str = "Restored from an earlier version, because the newest cannot be read";
 
 /// `restore` and `salvage`, and the greater part of `recover`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]

@@ -10,13 +10,13 @@ use serde::Serialize;
 pub enum RestoringError {
     #[error("there is no file {files} in {whole}; nothing was restored")]
     NoSuchFile { files: String, whole: String },
-    #[error("interrupted. The files that came back so far are whole")]
+    #[error("interrupted. The files restored so far are complete")]
     Interrupted,
-    #[error("nothing of that was in the library on {time}; nothing was restored")]
+    #[error("none of those files were in the library on {time}; nothing was restored")]
     NothingThen { time: String },
     #[error("{reason}")]
     Target { reason: String },
-    #[error("the folder cannot be written to its end: {reason}")]
+    #[error("writing to the folder failed: {reason}")]
     NotDurable { reason: String },
     #[error("this file cannot be read now: {reason}")]
     NotReadableNow { reason: String },
@@ -26,14 +26,14 @@ impl Explain for RestoringError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NoSuchFile { .. } => notice!("`{}` lists the names", Step::FilesOfShoot),
-            Self::NothingThen { .. } => "name a later time".into(),
-            Self::Interrupted => "run it again: what is there already is kept".into(),
+            Self::NothingThen { .. } => "choose a later time".into(),
+            Self::Interrupted => "run it again. Files that are already restored are kept".into(),
             Self::NotReadableNow { .. } => {
-                notice!("`{}` says who does not answer, and what is safe", Step::Status)
+                notice!("`{}` shows what is offline and what is safe", Step::Status)
             }
-            Self::Target { .. } => "name another folder to put the photos into".into(),
+            Self::Target { .. } => "choose another folder for the photos".into(),
             Self::NotDurable { .. } => {
-                "check its drive, and run it again: what is there already is kept".into()
+                "check its drive, and run it again. Files that are already restored are kept".into()
             }
         })
     }

@@ -193,7 +193,7 @@ pub(crate) async fn restore_with(
         return Err(RestoringError::NothingThen { time: time.local() }.into());
     }
     for text in filter.unmatched() {
-        work.fail(text, "there is no such file: none has this name, and none matches it as a pattern");
+        work.fail(text, "no file has this name or matches it as a pattern");
     }
     work.finish(began).await
 }

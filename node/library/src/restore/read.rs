@@ -45,7 +45,7 @@ impl Work<'_> {
     ) -> Result<Attempt, Failure> {
         let known = self.engine.core.ask(move |node| roll_sources(node, &roll)).await?;
         let Some(mut known) = known else {
-            let why = notice!("nothing is known of it yet ({})", public(&roll.short()));
+            let why = notice!("its records have not arrived yet ({})", public(&roll.short()));
             return Ok(Attempt::Not(Obstacle::new(why, true)));
         };
         known.codings.retain(|coding| !self.wrong_codings.contains(&coding.coding));
@@ -125,7 +125,7 @@ impl Work<'_> {
             {
                 Attempt::Read => match came.try_iter().collect::<Vec<_>>().concat() {
                     bytes if bytes.len() as u64 == wanted.end - wanted.start => return Ok(bytes),
-                    _ => notice!("the list of files does not fit what is stored"),
+                    _ => notice!("the list of files does not match the stored data"),
                 },
                 Attempt::Moved => continue,
                 Attempt::Not(obstacle) if obstacle.hope && self.pause(obstacle.is_outage).await? => continue,
@@ -185,7 +185,7 @@ impl Work<'_> {
     }
 
     pub(super) fn opener(&self, roll: &Roll) -> Result<Opener, String> {
-        let sealed = || format!("its key ({}) does not open", roll.roll.short());
+        let sealed = || format!("its key ({}) cannot be decrypted", roll.roll.short());
         let key = self.engine.reading_key.as_ref().ok_or_else(sealed)?;
         let opened = WrappedKey(roll.wrapped_key).open(key, self.engine.library_id, roll.roll);
         Ok(Opener::new(&opened.map_err(|_| sealed())?, self.engine.library_id, roll.roll))

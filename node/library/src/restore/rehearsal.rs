@@ -97,7 +97,7 @@ impl Work<'_> {
 
     pub(super) fn note_wrong_coding(&mut self, roll: RollId, error: &str) {
         let why =
-            notice!("its pieces are whole, but what they rebuild is not what was stored: {}", public(&error));
+            notice!("its pieces are intact, but the rebuilt file does not match the original: {}", public(&error));
         self.find(roll, None, why);
     }
 
@@ -139,7 +139,7 @@ impl Work<'_> {
         }
         let source = &reading.source;
         let why = match &mishap.fault {
-            _ if mishap.bad => Some(notice!("it was damaged; it is moved aside and will be made again")),
+            _ if mishap.bad => Some(notice!("it was damaged, and will be rebuilt")),
             _ if source.here => self.inspect_here(of, reading).await,
             Fault::Bad(why) => Some(why.into()),
             _ if source.is_absent && !mishap.begun => None,
@@ -157,7 +157,7 @@ impl Work<'_> {
         let shard = Shard { hash, bytes: reading.bytes, roll, coding, index, staged: false };
         let reporter = self.reporter.clone();
         match examine(self.engine, volume, &shard, move |_| !reporter.is_cancelled()).await {
-            Ok(Finding::Bad) => Some("it was damaged or missing; it will be made again".into()),
+            Ok(Finding::Bad) => Some("it was damaged or missing, and will be rebuilt".into()),
             Ok(Finding::Unread(why)) => Some(why),
             Ok(Finding::Good | Finding::Gone | Finding::Stopped) | Err(_) => None,
         }
@@ -178,13 +178,13 @@ impl Work<'_> {
             let source = reading.source.clone();
             let claim = self.engine.core.ask(move |node| Claim::of(node, of, &source)).await;
             let claim = claim?;
-            let gone = "its holder found it damaged and moved it aside";
+            let gone = "its computer found it damaged and set it aside";
             match claim.declared {
                 false if claim.wanted => return Ok(Some(gone.into())),
                 // It was given up in order.
                 false => return Ok(None),
                 true if !claim.unchanged && (refused || mishap.begun) => {
-                    return Ok(Some(format!("{gone}; it has it again meanwhile")));
+                    return Ok(Some(format!("{gone}; it has been rebuilt since")));
                 }
                 true => {}
             }
@@ -201,7 +201,7 @@ impl Work<'_> {
             if began.elapsed() >= DOUBT || self.reporter.is_cancelled() {
                 let cannot = cannot.filter(|_| claim.connected);
                 return Ok(
-                    cannot.map(|fault| format!("its holder says it has it and cannot give it: {fault}"))
+                    cannot.map(|fault| format!("its computer lists it but cannot read it: {fault}"))
                 );
             }
             tokio::time::sleep(GLANCE).await;

@@ -225,5 +225,5 @@ impl Work<'_> {
 }
 
 fn misfit() -> Obstacle {
-    Obstacle::new("the list of files does not fit what is stored", false)
+    Obstacle::new("the list of files does not match the stored data", false)
 }

@@ -275,7 +275,7 @@ impl<'a> Work<'a> {
         }
         self.take_results(jobs, writer).await?;
         for number in beyond {
-            let why = notice!("the list of files does not fit what is stored ({})", public(&roll.short()));
+            let why = notice!("the list of files does not match the stored data ({})", public(&roll.short()));
             self.lose(&mut jobs[number], number, writer, &why);
         }
         Ok(attempt)

@@ -30,7 +30,7 @@ pub async fn store_list(
     let unstored = |reason: String| MoveError::ListNotStored { reason };
     if list.references().len() > REFERENCES {
         return Err(unstored(
-            "these files share their bytes with too many ingests; move a part at a time".into(),
+            "these files come from too many imports to move at once. Move them in smaller groups".into(),
         )
         .into());
     }

@@ -64,7 +64,7 @@ pub async fn adopt_unknown_rolls(library: &Library, reporter: &Reporter) -> Resu
     read_new(engine).await?;
     if files > 0 {
         reporter.notice(notice!(
-            "Found on your drives, and nowhere else: {} of {}. They are in your library again.",
+            "Found only on your drives: {} of {}. They are in your library again.",
             counted(files, "file", "files"),
             sample(&Vec::from_iter(shoots))
         ));

@@ -12,13 +12,13 @@ pub enum SalvagingError {
     NotAFolder { path: String },
     #[error("there are no Safelight photos in these folders")]
     NothingFound,
-    #[error("this phrase belongs to library {library}, and all that was found to others: {others}")]
+    #[error("this phrase belongs to library {library}, but these drives belong to: {others}")]
     OtherLibrary { library: String, others: String },
-    #[error("the disk of the target folder is full. What came back so far is whole")]
+    #[error("the disk of the target folder is full. The files restored so far are complete")]
     TargetFull,
     #[error("{reason}")]
     Target { reason: String },
-    #[error("interrupted. The files that came back so far are whole")]
+    #[error("interrupted. The files restored so far are complete")]
     Interrupted,
 }
 
@@ -28,9 +28,9 @@ impl Explain for SalvagingError {
             Self::NotAFolder { .. } => "name the drives, or folders with copies of them".into(),
             Self::NothingFound => "name the drives that kept photos, or copies of them".into(),
             Self::OtherLibrary { .. } => "use the recovery phrase of that library".into(),
-            Self::TargetFull => "make room and run it again: what is there already is kept".into(),
+            Self::TargetFull => "make room and run it again. Files that are already restored are kept".into(),
             Self::Target { .. } => "choose another folder for the photos".into(),
-            Self::Interrupted => "run it again: what is there already is kept".into(),
+            Self::Interrupted => "run it again. Files that are already restored are kept".into(),
         })
     }
 }

@@ -25,7 +25,7 @@ pub struct Journal(Histories);
 impl Journal {
     pub fn add(&mut self, page: &[u8], reporter: &Reporter) {
         let Ok(Page { studio, moments }) = Page::decode(page) else {
-            return reporter.notice("A part of the history cannot be read, so a folder or a shoot's name may come back as it was earlier.");
+            return reporter.notice("Part of the history cannot be read, so a folder or a shoot's name may be restored as it was earlier.");
         };
         for moment in moments.into_iter().filter(|moment| moment.subject != Subject::Setup) {
             self.0.add(studio, moment);

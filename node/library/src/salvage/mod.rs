@@ -186,7 +186,7 @@ fn find(dirs: &[PathBuf], phrase: &RecoveryPhrase, reporter: &Reporter) -> Resul
             reporter.notice(format!("{pieces} found, of {batches} of photos"));
             if !all_ours {
                 reporter
-                    .notice(format!("what belongs to other libraries was left alone: {}", others.join(", ")));
+                    .notice(format!("data of other libraries was skipped: {}", others.join(", ")));
             }
             Ok(found)
         }
@@ -325,12 +325,12 @@ impl Found {
                 Ok(()) => return out.finish().map_err(Lost::Target),
                 Err(FileError::Sink(error)) => return Err(Lost::Target(error)),
                 Err(FileError::Salvage(error)) => Lost::Bytes(self.explain(roll_of(&error, roll), &error)),
-                Err(FileError::Hash) => Lost::Bytes("its bytes are not those that were ingested".into()),
+                Err(FileError::Hash) => Lost::Bytes("it does not match the imported file".into()),
             };
             tally.unwritten(written);
             first.get_or_insert(lost);
         }
-        Err(first.unwrap_or_else(|| Lost::Bytes("nothing is known of its bytes".into())))
+        Err(first.unwrap_or_else(|| Lost::Bytes("no data of it was found".into())))
     }
 
     /// An error, and what would help.

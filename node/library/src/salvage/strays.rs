@@ -297,19 +297,21 @@ fn gap(strays: &BTreeSet<Stray>, lacking: &mut BTreeMap<RollId, Lacking>) -> Opt
         shoots.iter().take(MAX_NAMED_SHOOTS).map(|shoot| format!("'{}'", plain(shoot))).collect();
     let reason = if is_only_rework {
         notice!(
-            "this drive holds later edits, sorting or culling than your library knows. Get your folders out as they last were: {}. \
-             Copy what you need into today's folders, then leave this drive's files out",
+            "this drive holds newer edits, sorting or culling than your library has. Extract your folders from \
+             it: {}. Copy what you need into your current folders, then exclude this entry",
             Step::SalvageFolders
         )
     } else if names.is_empty() {
-        "this drive holds a part of some work that your library does not know: too little to name or rebuild it. Add the old \
-         computer's other drives. If they are gone, take in its last cards again, then leave this drive's files out"
+        "this drive holds part of some work that your library does not know, but too little to rebuild it. Add \
+         the old computer's other drives. If they are gone, import its latest cards again, then exclude this \
+         entry"
             .into()
     } else {
         notice!(
-            "this drive holds work on {} that your library does not know, and may be its only copy. Keep it plugged in. If it is from \
-             a computer that you lost, this brings the work back: {}. Otherwise take in the cards again, or what this gets out of \
-             the old computer's drives and this one's together: {}",
+            "this drive holds work on {} that your library does not know, and may be its only copy. Keep it \
+             plugged in. If it is from a computer that you lost, take over that computer to get the work back: \
+             {}. Otherwise import the cards again, or extract the work from this drive and the old computer's \
+             drives together: {}",
             names.join(", "),
             Step::Takeover,
             Step::SalvageDrives

@@ -51,8 +51,9 @@ fn gaps(node: &Node) -> Gaps {
     });
     let reason = notice!(
         "vault-strays",
-        "this drive holds work that your library does not know, and may be its only copy. Take in your last cards again, or get that \
-         work out of the drive's backup folder: {}. Once you have it back, or if you do not need it, leave it out to end this warning",
+        "this drive holds work that your library does not know, and may be its only copy. Import your latest \
+         cards again, or extract that work from the drive's backup folder: {}. Once you have it back, or if you \
+         do not need it, exclude this entry to end the warning",
         Step::SalvageDrives
     );
     let gap = |mark| Gap { mark: Some(mark), ..file_gap(reason.clone(), None) };

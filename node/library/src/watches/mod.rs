@@ -230,18 +230,18 @@ impl Watches {
         for (subject, course) in self.courses.lock().iter() {
             warnings.extend(course.problem.as_ref().map(|why| match subject {
                 WatchTarget::Folder(folder) => {
-                    notice!("watched-folder", "the watched folder {}: {}", folder, why)
+                    notice!("watched-folder", "The watched folder {}: {}", folder, why)
                 }
                 WatchTarget::Working => {
-                    notice!("working-folder", "edits in the working folder are not taken in: {}", why)
+                    notice!("working-folder", "Edits in the working folder are not being backed up: {}", why)
                 }
                 WatchTarget::Recent => {
-                    notice!("recent-shoot", "a recent shoot is not whole in the working folder: {}", why)
+                    notice!("recent-shoot", "A recent shoot is incomplete in the working folder: {}", why)
                 }
                 WatchTarget::Cards => {
                     notice!(
                         "card-not-taken",
-                        "keep your memory card, and take it in with `{}`: {}",
+                        "Your memory card was not imported, so keep it. Import it again: {}. The reason is: {}",
                         Step::Ingest,
                         why
                     )
@@ -270,7 +270,8 @@ impl Watches {
 fn unreadable_save(path: &Path) -> Notice {
     notice!(
         "edit-unreadable",
-        "an edit that waited on this computer cannot be read. Your files are backed up as they are now, but an earlier version of one may be missing. Check this computer's disk, then delete {} and restart Safelight",
+        "A pending edit on this computer cannot be read. Your files are backed up as they are now, but an \
+         earlier version of one may be missing. Check this computer's disk, then delete {} and restart Safelight",
         public(&path.display())
     )
 }
@@ -281,7 +282,8 @@ pub fn missing_question(files: u64, watched: Option<&Path>) -> Notice {
         let path = quoted(folder.display().to_string());
         return notice!(
             "folder-files-missing",
-            "{} missing in {}, or not as last backed up; nothing was deleted in the library. Bring them back with `{}`. If you meant it, or the folder has your newest work: `{}`",
+            "{} missing in {}, or changed unexpectedly. They are still in your backup. To put them back: {}. If \
+             you meant it, or the folder has your newest work: {}",
             public(&counted(files, "file is", "files are")),
             folder,
             Step::RefillFolder { path: path.clone() },
@@ -290,7 +292,8 @@ pub fn missing_question(files: u64, watched: Option<&Path>) -> Notice {
     }
     notice!(
         "working-files-missing",
-        "{} missing in the working folder, or not as last backed up; nothing was deleted in the library. Bring them back with `{}`. If you meant it, or the folder has your newest work: `{}`",
+        "{} missing in the working folder, or changed unexpectedly. They are still in your backup. To put them \
+         back: {}. If you meant it, or the folder has your newest work: {}",
         public(&counted(files, "file is", "files are")),
         Step::RestoreWorking,
         Step::ForgetWorking

@@ -29,26 +29,26 @@ use crate::signs::HeardPeers;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DialError {
     /// No address was given.
-    #[error("no address of the node is known")]
+    #[error("Safelight does not know that computer's address")]
     NoAddress,
     /// More than [`limits::DIAL_ADDRESSES`], or addresses of several nodes.
     #[error("a dial takes up to {} addresses of one node", limits::DIAL_ADDRESSES)]
     MixedAddresses,
     /// This machine has the same addresses, so they lead to itself.
-    #[error("its addresses are only good within its own home or office")]
+    #[error("its addresses work only on its own local network")]
     OwnAddress,
     /// The address is this node's own.
-    #[error("the address is this node's own")]
+    #[error("the address is this computer's own")]
     Ourselves,
     /// Another node answered there.
-    #[error("at {place} another node answered: {found}")]
+    #[error("a different computer answered at {place}: {found}")]
     WrongNode {
         place: String,
         /// The libp2p id of who answered.
         found: String,
     },
     /// No address led to it.
-    #[error("the node cannot be reached: {}", reasons.join("; "))]
+    #[error("the computer cannot be reached: {}", reasons.join("; "))]
     Unreachable {
         /// What went wrong at each address.
         reasons: Vec<String>,
@@ -62,7 +62,7 @@ pub enum DialError {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RequestError {
     /// There is no connection that may carry it.
-    #[error("the node is not connected")]
+    #[error("the computer is not connected")]
     NotConnected,
     /// The message is above the channel's bound.
     #[error("the message has {length} bytes, at most {bound} can be sent")]
@@ -76,13 +76,13 @@ pub enum RequestError {
     #[error("too many requests to the node wait for an answer")]
     Busy,
     /// The answer did not come in time.
-    #[error("the node did not answer in time")]
+    #[error("the computer did not answer in time")]
     Timeout,
     /// The other node does not take this node for a member, or speaks another version.
     #[error("the node does not accept this kind of request from here")]
     NotAccepted,
     /// The other node read the request and would not answer it.
-    #[error("the node refused to answer, or the connection broke: {0}")]
+    #[error("the computer refused to answer, or the connection broke: {0}")]
     Refused(String),
     /// The answer was above the channel's bound; the connection was dropped.
     #[error("the node's answer was above the bound")]

@@ -44,22 +44,22 @@ const BREAKS: u32 = 3;
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// This node does not take the other for a member.
-    #[error("the node is no member")]
+    #[error("the computer does not belong to the library")]
     NotMember,
     /// There is no connection.
-    #[error("the node is not connected")]
+    #[error("the computer is not connected")]
     NotConnected,
     /// The other node does not take this one for a member, or speaks another version.
     #[error("the node does not accept shard streams from here")]
     NotAccepted,
     /// The other node has too many streams open already.
-    #[error("the node is busy with other transfers")]
+    #[error("the computer is busy with other transfers")]
     Busy,
     /// Nothing is heard from the node.
-    #[error("nothing is heard from the node now")]
+    #[error("the computer has stopped responding")]
     Silent,
     /// It took longer than [`limits::STREAM_OPENING`].
-    #[error("the node did not answer in time")]
+    #[error("the computer did not answer in time")]
     Timeout,
     /// The connection broke.
     #[error("opening a stream: {0}")]
@@ -162,7 +162,7 @@ impl<S> Progress<S> {
             // The other direction may have moved since this one began to wait.
             let until = *moved + timeout;
             if until <= Instant::now() {
-                let why = "the transfer stands still";
+                let why = "the transfer has stalled";
                 return Poll::Ready(Err(io::Error::new(io::ErrorKind::TimedOut, why)));
             }
             sleep.as_mut().reset(until);

@@ -26,5 +26,5 @@ pub fn is_opened_as_app() -> bool {
 }
 
 fn not_shown(why: impl std::fmt::Display) -> String {
-    format!("this computer's screen shows no notices to Safelight: {why}")
+    format!("Safelight cannot show notifications on this computer: {why}")
 }

@@ -14,8 +14,8 @@ use crate::path::existing;
 /// Pauses between tries at a file that another program holds, 2.5 s in all. A virus scanner is done by then.
 const PAUSES_MS: [u64; 8] = [10, 20, 40, 80, 160, 320, 640, 1280];
 
-const IN_THE_CLOUD: &str = "only a placeholder of it is on this computer, and its content is in a cloud. Download it, or have it \
-                            always kept on this computer, then try again";
+const IN_THE_CLOUD: &str = "it is stored only in the cloud. Download it, or set it to stay on this computer, \
+ then try again";
 const UNREACHABLE: &str = "Windows cannot open a file or folder of such a name. Rename it, then try again";
 
 /// Reads and writes at an offset. Where the file's cursor is afterwards differs between systems.

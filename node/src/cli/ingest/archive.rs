@@ -29,14 +29,14 @@ pub fn page(document: &ArchiveTakenDoc) -> String {
     let count = counted(shoots.len() as u64, "shoot", "shoots");
     let files = counted(shoots.iter().map(|shoot| shoot.files_new).sum(), "new file", "new files");
     let size = bytes(shoots.iter().map(|shoot| shoot.bytes).sum());
-    let mut text = format!("{count} taken in: {files} ({size}).\n");
+    let mut text = format!("{count} imported: {files} ({size}).\n");
     if !document.taken_in_before.is_empty() {
         let before = counted(document.taken_in_before.len() as u64, "shoot was", "shoots were");
         text.push_str(&format!("{before} in the library already.\n"));
     }
     text += &format!("{}\n", document.tally);
     text += &failed(&document.files_failed, |count| {
-        format!("KEEP the archive. Not taken in, {} in all", number(count))
+        format!("KEEP the archive. Not imported, {} in all", number(count))
     });
     let damaged: Vec<_> = shoots.iter().flat_map(|shoot| shoot.files_damaged.clone()).collect();
     text += &failed(&damaged, super::text::damaged_heading);

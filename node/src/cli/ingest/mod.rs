@@ -87,7 +87,7 @@ fn clock(text: &str) -> Result<(String, i64), String> {
         let seconds = u32::try_from(span.as_secs()).ok()?;
         Some((body.trim().to_owned(), sign * i64::from(seconds)))
     };
-    read().ok_or_else(|| "write the camera and what to add to its clock, such as R6=+1h or Z8=-2m30s".into())
+    read().ok_or_else(|| "give the camera and its clock correction, such as R6=+1h or Z8=-2m30s".into())
 }
 
 /// What the node has done, and this command after it.
@@ -118,7 +118,7 @@ pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     }
     if shoot.is_none() && !global.asks() {
         let message =
-            "say which cards or folders to take in, and the shoot they belong to; nothing was stored";
+            "name the cards or folders to import, and their shoot; nothing was stored";
         return Err(Failure::usage(message).next("safelight ingest CARD --shoot NAME"));
     }
     let (paths, cards) = match paths.is_empty() {

@@ -27,28 +27,28 @@ pub fn page(document: &IngestDoc) -> String {
     }
     text.extend(document.working_copy.as_ref().map(copied));
     // Whole folders may be among them.
-    text.push_str(&failed(&document.files_failed, |count| format!("Not taken in, {} in all", number(count))));
+    text.push_str(&failed(&document.files_failed, |count| format!("Not imported, {} in all", number(count))));
     text.push_str(&failed(&document.files_damaged, damaged_heading));
     text.push_str(&sources(document));
     let has_card_to_keep = document.sources.iter().any(|source| source.problem.is_some());
     text.push_str(match (document.stored, document.verdict) {
         (false, _) => "NOT STORED. Keep the cards.\n",
-        (true, _) if document.safe_to_format => "SAFE TO FORMAT: all of it is protected. You can format the cards.\n",
-        (true, Verdict::Safe { .. }) if has_card_to_keep => "What is stored is safe.\n",
+        (true, _) if document.safe_to_format => "SAFE TO FORMAT: everything is backed up. You can format the cards.\n",
+        (true, Verdict::Safe { .. }) if has_card_to_keep => "The stored files are safe.\n",
         (true, Verdict::Safe { .. }) => {
-            "Stored on this computer. Do NOT format yet: a drive or computer that keeps some of these files is not there.\n\
-             Next: see which one with `safelight status`. Once it is back, take the card in again\n"
+            "Stored on this computer. Do NOT format yet: a drive or computer with some of these files is \
+             offline.\nNext: see which one with `safelight status`. Once it is back, import the card again\n"
         }
         (true, Verdict::CatchingUp) => {
             "Stored on this computer. Do NOT format yet: it is still being copied to other places.\n"
         }
         (true, Verdict::AtRisk) => {
-            "Stored on this computer. Do NOT format: it cannot be protected well enough yet.\nNext: safelight status\n"
+            "Stored on this computer. Do NOT format: it does not have enough backups yet.\nNext: safelight status\n"
         }
         (true, Verdict::Lost) => "Do NOT format: parts of this shoot are lost.\nNext: safelight status\n",
     });
     if has_card_to_keep {
-        text.push_str("Do NOT format what is marked KEEP, even when the shoot is safe.\n");
+        text.push_str("Do NOT format cards that are marked KEEP, even when the shoot is safe.\n");
     }
     text
 }
@@ -95,10 +95,11 @@ pub fn preview(document: &IngestPreviewDoc) -> String {
     let more = if rows.len() < document.files.len() { " --json lists them all." } else { "" };
     match document.folder.as_deref().map(plain) {
         Some(folder) => {
-            format!("{table}Nothing was stored. {files} would be taken in, and copied to {folder}.{more}\n")
+            format!("{table}Nothing was stored. {files} would be imported, and copied to {folder}.{more}\n")
         }
         None => format!(
-            "{table}Nothing was stored. {files} would be taken in.{more}\nFor copies with these names: safelight config working.folder FOLDER\n"
+            "{table}Nothing was stored. {files} would be imported.{more}\nFor copies with these names: safelight \
+             config working.folder FOLDER\n"
         ),
     }
 }

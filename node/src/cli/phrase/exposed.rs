@@ -27,8 +27,8 @@ pub(super) fn point_out(path: &Path, file: &File) {
 fn warnings(path: &Path, file: &File) -> Vec<String> {
     let cloud = synced(path).map(|Synced { folder, service }| {
         format!(
-            "{} lies in a folder that {service} copies to other computers, and the recovery phrase with it; move it out \
-             of {}, and delete it from the trash of {service}, too",
+            "{} is in a folder that {service} copies to other computers, which exposes the recovery phrase. Move \
+             it out of {}, and delete it from the trash of {service} too",
             path.display(),
             folder.display()
         )
@@ -43,7 +43,7 @@ fn open_to_others(path: &Path, file: &File) -> Option<String> {
     }
     if keeps_rights(file).unwrap_or(true) {
         return Some(format!(
-            "others on this computer may read the recovery phrase in {}; close it to them with: chmod 600 {}",
+            "other users of this computer can read the recovery phrase in {}. To make it private: chmod 600 {}",
             path.display(),
             quoted(path)
         ));
@@ -51,8 +51,8 @@ fn open_to_others(path: &Path, file: &File) -> Option<String> {
     // These rights are those of the whole drive, and no file on it can have others.
     is_in_reach(path).then(|| {
         format!(
-            "others on this computer may read the recovery phrase in {}, and files on this drive cannot be closed to \
-             them; move it to a folder of your own",
+            "other users of this computer can read the recovery phrase in {}, and this drive has no file \
+             permissions. Move it to a private folder",
             path.display()
         )
     })

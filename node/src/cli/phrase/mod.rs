@@ -38,7 +38,7 @@ pub fn ask() -> Result<PhraseText, Failure> {
             .next("write the 24 words into a text file, and name it with --phrase-file")
     };
     let silence = HiddenInput::begin().map_err(broke)?;
-    tell("They do not show on the screen; Enter ends a line.");
+    tell("They are not shown on the screen. Press Enter after each line.");
     let mut text = Zeroizing::new(String::with_capacity(MAX_FILE as usize + 3 * LINE));
     let mut line = Zeroizing::new([0; LINE]);
     loop {
@@ -74,11 +74,11 @@ pub fn write(phrase: &PhraseText, file: &Path) -> Result<(), Failure> {
     text.push('\n');
     write_new(file, text.as_bytes()).map_err(|error| match error.kind() {
         io::ErrorKind::AlreadyExists => {
-            Failure::new(format!("{} is there already, and is not overwritten", file.display()))
-                .next("name a new file; the one that is there may hold another library's phrase")
+            Failure::new(format!("{} already exists, and was not overwritten", file.display()))
+                .next("choose a new file, because the existing one may hold another library's phrase")
         }
         _ => Failure::new(format!("the recovery phrase cannot be written to {}: {error}", file.display()))
-            .next("name a file on a drive that can be written to"),
+            .next("choose a file on a drive that can be written to"),
     })
 }
 
@@ -121,8 +121,8 @@ pub fn show_and_check(
     screen: &mut dyn Write,
 ) -> Result<(), Failure> {
     let broke = |error: io::Error| {
-        Failure::new(format!("the recovery phrase was not checked back: {error}; nothing was made"))
-            .next("run init again; it makes another phrase")
+        Failure::new(format!("the recovery phrase was not confirmed: {error}; nothing was created"))
+            .next("run init again to get a new phrase")
     };
     loop {
         show(phrase, input, screen).map_err(broke)?;
@@ -134,8 +134,8 @@ pub fn show_and_check(
 }
 
 fn show(phrase: &PhraseText, input: &mut dyn BufRead, screen: &mut dyn Write) -> io::Result<()> {
-    writeln!(screen, "Your recovery phrase. Whoever has these {WORDS} words can read and own the library;")?;
-    writeln!(screen, "without them nothing can be recovered. It is shown this once. Write it on paper.\n")?;
+    writeln!(screen, "This is your recovery phrase. Anybody with these {WORDS} words can read and control your library.")?;
+    writeln!(screen, "Without them, you cannot recover anything. They are shown only once, so write them on paper.\n")?;
     writeln!(screen, "{}", page(phrase).as_str())?;
     write!(screen, "Press Enter when it is written down. ")?;
     screen.flush()?;

@@ -118,13 +118,13 @@ pub(super) fn came_back(document: &RestoreDoc) -> String {
     let mut text = format!("{all}{files} came back ({size}) in {seconds:.1} s, each one checked.\n");
     if document.files_kept > 0 {
         let kept = counted(document.files_kept, "file was", "files were");
-        text.push_str(&format!("{kept} there already, and left as they are.\n"));
+        text.push_str(&format!("{kept} already there, and not changed.\n"));
     }
     let heading = |count| format!("{} did not come back", counted(count, "file", "files"));
     text.push_str(&failed(&document.files_failed, heading));
     text.push_str(&paths(EARLIER_VERSIONS, &document.earlier_versions));
     if !document.earlier_versions.is_empty() {
-        text.push_str("If a drive or computer comes back, move these away and restore again.\n");
+        text.push_str("If a missing drive or computer comes back, move these files away and restore again.\n");
     }
     for renamed in document.renamed.iter().take(MAX_TOLD) {
         text.push_str(&format!("  {} was written as {}\n", plain(&renamed.path), plain(&renamed.written_as)));

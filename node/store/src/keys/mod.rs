@@ -41,8 +41,8 @@ const MADE: usize = 4;
 pub enum KeysError {
     /// There is no such file.
     #[error(
-        "the key of this computer is missing: the file {node} is in none of {}. Without it the others do not know \
-         this computer any more; the photos on its drives are untouched",
+        "the key of this computer is missing: the file {node} is not in {}. Without it, your other computers do \
+         not recognise this one. The photos on its drives are not affected",
         listed(.looked)
     )]
     Missing {
@@ -51,14 +51,15 @@ pub enum KeysError {
         looked: Vec<PathBuf>,
     },
     /// It is not what was written.
-    #[error("the file with the key of this computer, {}, is damaged or not its own", .0.display())]
+    #[error("the key file of this computer, {}, is damaged or belongs to another computer", .0.display())]
     Damaged(PathBuf),
     /// A later version wrote it.
     #[error("the file with the key of this computer, {}, was written by a later version of Safelight", .0.display())]
     Newer(PathBuf),
     /// They are sealed, or are to be.
     #[error(
-        "the keyring cannot be used for the key of this computer: {0}. Log in to your desktop and unlock it; your photos are untouched"
+        "the keyring cannot be used for the key of this computer: {0}. Log in to your desktop and unlock it; \
+         your photos are not affected"
     )]
     Keyring(#[source] io::Error),
     /// The system refused.

@@ -136,27 +136,27 @@ impl Places {
     pub fn notice(&self, node: &NodeId) -> Option<Notice> {
         let Synced { service, folder } = self.synced.as_ref()?;
         let about = format!(
-            "This computer's data folder lies in {}, a folder that {service} syncs. Others may get to see there what computers and \
-             drives this library has, and a data folder that two computers write to breaks",
+            "This computer's data folder is in {}, which {service} syncs. That can reveal your computers and \
+             drives to others, and the folder breaks if two computers write to it",
             folder.display()
         );
         let kept = self.folders.iter().find(|folder| matches!(read(folder, node), Ok(Some(_))));
         let keys = match kept.filter(|folder| **folder != self.inside) {
             Some(outside) => notice!(
-                "Its key is kept outside, in {}, so a copy of the data folder cannot be started elsewhere; nor can a backup of it without \
-                 that file. If it was synced while its key still lay in it, a studio gets a new one by `{}`",
+                "Its key is stored separately, in {}, so a copy or backup of the data folder cannot be started \
+                 without that file. If the folder was synced while it still held the key, give a studio a new \
+                 key with `{}`",
                 public(&outside.display()),
                 Step::Rekey
             ),
             None => notice!(
-                "Its key lies there, too, for no other place on this computer can keep it: whoever has a copy of the folder can \
-                     start it elsewhere, and read what this computer can read"
+                "Its key is in that folder too, because this computer has no other place for it. Anybody with a \
+                 copy of the folder can read what this computer can read"
             ),
         };
         Some(notice!(
             "home-synced",
-            "{}. {}. Better stop Safelight, move that folder to a place that is not synced, and name it \
-             with {}",
+            "{}. {}. Stop Safelight, move that folder to a place that is not synced, and give its new location with {}",
             public(&about),
             keys,
             terminal("--home", "the option under Details")

@@ -55,7 +55,7 @@ pub async fn code_page(fields: Fields) -> Markup {
             label.field {
                 "One-time code"
                 input name="code" value=(fields.exact("code")) autocomplete="one-time-code" required;
-                small { "Safelight printed it when it started. A container has it in its log." }
+                small { "Safelight printed the code when it started. A container shows it in its log." }
             }
             button.button.main { "Continue" }
         }

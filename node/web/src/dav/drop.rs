@@ -84,7 +84,7 @@ async fn put(landing: &Arc<Landing>, spot: Spot, request: Request) -> Result<Res
     let (Parts { headers, .. }, body) = request.into_parts();
     if ["content-range", "oc-chunked"].iter().any(|name| headers.contains_key(*name)) {
         return Err(
-            Failure::usage("a part of a file is not received").next("send the whole file in one request")
+            Failure::usage("partial uploads are not supported").next("send the whole file in one request")
         );
     }
     let number = |name| header(&headers, name)?.split('.').next()?.parse::<u64>().ok();

@@ -70,7 +70,7 @@ impl DepositCheck {
 type Versions = (u64, u64, Option<u64>);
 
 impl Worker for DepositCheck {
-    const JOB: Job = Job { name: "deposit-check", activity: "checking what it has left at the gateway" };
+    const JOB: Job = Job { name: "deposit-check", activity: "checking its deliveries on the gateway" };
 
     fn signals(&self) -> Vec<&Signal> {
         let app = &self.delivery.app;
@@ -107,7 +107,7 @@ impl Worker for DepositCheck {
 pub(super) struct Depositor(pub Arc<Delivery>);
 
 impl Worker for Depositor {
-    const JOB: Job = Job { name: "deposits", activity: "leaving deliveries at the gateway" };
+    const JOB: Job = Job { name: "deposits", activity: "uploading deliveries to the gateway" };
 
     fn signals(&self) -> Vec<&Signal> {
         vec![facts::settings_changed(self.0.app.engine())]

@@ -113,7 +113,7 @@ impl Galleries {
             let Index { link, listing } =
                 serde_json::from_slice(&reader.index()?).map_err(io::Error::other)?;
             if !listing.is_sound() || link.id != wanted.id {
-                return Err(io::Error::other("its list of files makes no sense"));
+                return Err(io::Error::other("its list of files is invalid"));
             }
             let source = Source::Deposit { reader, version: wanted, link: Box::new(link.clone()) };
             Ok((link, Gallery::new(listing, source)))

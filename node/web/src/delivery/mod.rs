@@ -187,16 +187,16 @@ impl IntoResponse for Closed {
         const AGAIN: &str = "Open the link that your photographer sent you.";
         const LATER: &str = "Try again in a few minutes.";
         let (status, what, next) = match self {
-            Self::NoLink => (StatusCode::NOT_FOUND, "This link has ended, or is not complete", ASK),
+            Self::NoLink => (StatusCode::NOT_FOUND, "This link has ended, or is incomplete", ASK),
             Self::NotOpened => (StatusCode::FORBIDDEN, "These photos are private", AGAIN),
             Self::NoCookie => {
                 (StatusCode::FORBIDDEN, "This page needs a cookie", "Allow cookies, and open the link again.")
             }
-            Self::Empty => (StatusCode::GONE, "These photos are not here any more", ASK),
+            Self::Empty => (StatusCode::GONE, "These photos are no longer available", ASK),
             Self::NoFile => (StatusCode::NOT_FOUND, "This file is not here", AGAIN),
             Self::UsedUp => (StatusCode::GONE, "This link has no downloads left", ASK),
             Self::Moved => (StatusCode::GONE, "These photos have moved", AGAIN),
-            Self::TooOften => (StatusCode::TOO_MANY_REQUESTS, "There were too many tries", LATER),
+            Self::TooOften => (StatusCode::TOO_MANY_REQUESTS, "There were too many attempts", LATER),
             Self::NotNow => {
                 (StatusCode::SERVICE_UNAVAILABLE, "The photos cannot be reached right now", LATER)
             }

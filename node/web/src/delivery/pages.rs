@@ -79,7 +79,7 @@ fn sheet(guest: &Guest) -> Markup {
             @if guest.may_download() {
                 a.button.main href={ "/g/" (link.id) "/zip" } { "Download all · " (bytes(*zip_bytes)) }
                 @if let Some(most) = link.max_downloads {
-                    small { "This link allows " (counted(most, "download", "downloads")) ". What you save on one device counts as one." }
+                    small { "This link allows " (counted(most, "download", "downloads")) ". Everything that you save on one device counts as one download." }
                 }
             } @else {
                 p { "This link has no downloads left. Ask your photographer for a new one." }

@@ -98,12 +98,12 @@ impl Wish {
         }
         let patience = RetryPolicy::new().timeout(ORDER_TIME);
         if order.poll_ready(&patience).await? != OrderStatus::Ready {
-            return Err("the authority did not find this computer under the name".into());
+            return Err("the certificate authority could not reach this computer under that name".into());
         }
         let key = Pem::new(order.finalize().await?);
         let pem = Pem::new(order.poll_certificate(&patience).await? + "\n" + &key);
         if !Certificate::parse(&pem)?.covers(&self.name) {
-            return Err("the authority sent one for another name".into());
+            return Err("the certificate authority sent a certificate for another name".into());
         }
         let (sealed, purpose) = (sealed.clone(), self.purpose());
         Ok(blocking(move || sealed.put(Slot::Issued, &purpose, &pem)).await?)

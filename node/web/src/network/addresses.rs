@@ -45,7 +45,7 @@ impl WebServer for Network {
         });
         let failed = tried.clone().and_then(Result::err).filter(|_| reach == Reach::Anywhere);
         let failed =
-            failed.map(|reason| notice!("When this computer tried it, {}. It keeps trying.", reason));
+            failed.map(|reason| notice!("When this computer tested it, {}. It keeps trying.", reason));
         let trouble =
             closed.or(state.certificate_trouble()).map(|trouble| notice!("{}.", Notice::of_error(trouble)));
         let left = match self.left.lock().get(&link.id) {

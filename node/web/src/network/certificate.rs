@@ -115,7 +115,7 @@ pub fn read(paths: impl IntoIterator<Item = impl AsRef<Path>>) -> Result<Pem, Re
         // To open a pipe would wait for ever.
         let read = path.metadata().and_then(|found| match found.is_file() {
             true => File::open(path)?.take(MAX_FILE).read_to_end(&mut bytes),
-            false => Err(io::Error::other("it is no file")),
+            false => Err(io::Error::other("it is not a file")),
         });
         read.map_err(|error| notice!("{}: {}", path, error))?;
         text.push_str(&decode_text(&bytes));

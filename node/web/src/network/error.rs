@@ -35,7 +35,7 @@ pub enum Trouble {
     #[error("The certificate for {name} has expired, so clients' browsers refuse your links")]
     Expired { name: String },
     #[error(
-        "The certificate for {name} runs out on {}; then clients' browsers refuse your links",
+        "The certificate for {name} expires on {}. After that, clients' browsers refuse your links",
         moment(until)
     )]
     RunsOut { name: String, until: String },
@@ -43,7 +43,7 @@ pub enum Trouble {
         "The gateway's certificate has expired, or it cannot get a new one, so clients' browsers may refuse your links"
     )]
     GatewayCertificate,
-    #[error("No certificate for {name} was issued, which is tried again later: {reason}")]
+    #[error("No certificate for {name} was issued: {reason}. Safelight will try again later")]
     NotIssued {
         name: String,
         #[source]
@@ -61,7 +61,7 @@ pub enum Trouble {
     },
     #[error("The gateway does not answer, so clients cannot open links now")]
     GatewayAway,
-    #[error("The computer that was chosen as the gateway does not pass clients on")]
+    #[error("The computer that you chose as the gateway does not forward clients")]
     NoGateway,
     #[error("The gateway does not know its public IP address")]
     NoGatewayAddress,
@@ -112,18 +112,18 @@ impl Explain for Trouble {
             Self::BadCertificate { .. } => "check the files of the certificate and its key".into(),
             Self::Expired { .. } | Self::RunsOut { .. } => "renew it, and replace its files".into(),
             Self::GatewayCertificate => {
-                "check that port 443 of the gateway is open; its own pages say more".into()
+                "check that port 443 of the gateway is open. Its dashboard has the details".into()
             }
             Self::NotIssued { name, .. } | Self::NotRenewed { name, .. } => {
                 format!("check that port 443 of {name} leads to this computer or its gateway").into()
             }
-            Self::GatewayAway => notice!("see with `{}` whether it is on", Step::Nodes),
+            Self::GatewayAway => notice!("check that it is online: {}", Step::Nodes),
             Self::NoGateway => notice!(
                 "update Safelight there, and set `{}`",
                 Step::Setting { key: "gateway.listen".into() }.there()
             ),
             Self::NoGatewayAddress => {
-                notice!("say it there with `{}`", Step::Setting { key: "gateway.address".into() }.there())
+                notice!("set it there: {}", Step::Setting { key: "gateway.address".into() }.there())
             }
         })
     }

@@ -69,7 +69,7 @@ pub fn redirect(to: &Origin, path: &str) -> Response {
 }
 
 pub fn other_host() -> Response {
-    let text = "Safelight does not answer under this name. Use the address that its settings show.";
+    let text = "Safelight is not available under this name. Use the address that its settings show.";
     notice(StatusCode::FORBIDDEN, "Wrong address", text)
 }
 

@@ -85,12 +85,12 @@ async fn open(network: &Network, link: &Link, url: &str) -> Result<(), Notice> {
     let own = facts::web_settings(&network.engine).acme_trust;
     let own = blocking(move || certificate::read(own)).await.map_err(|reason| Notice::of_error(&*reason))?;
     let browser = client(Some(&own))?;
-    let mut page: Url = url.split('#').next().unwrap_or_default().parse().map_err(|_| "it is no address")?;
+    let mut page: Url = url.split('#').next().unwrap_or_default().parse().map_err(|_| "it is not a valid address")?;
     let mut door = send(browser.get(page.clone())).await?;
     if let Some(behind) = door.headers().get(LOCATION).and_then(|to| page.join(to.to_str().ok()?).ok()) {
         page = Some(behind)
             .filter(|behind| behind.scheme() == "https")
-            .ok_or("it leads on without encryption")?;
+            .ok_or("it redirects to an unencrypted address")?;
         door = send(browser.get(page.clone())).await?;
     }
     drop(door);
@@ -102,7 +102,7 @@ async fn open(network: &Network, link: &Link, url: &str) -> Result<(), Notice> {
     page.set_query(None);
     let entered = send(browser.get(format!("{page}/in")).header(COOKIE, &cookies)).await?;
     if entered.headers().get(LOCATION).is_none_or(|to| !to.as_bytes().ends_with(link.secret.as_bytes())) {
-        return Err("something else answers there".into());
+        return Err("a different server answers there".into());
     }
     send(browser.get(page).header(COOKIE, cookies)).await.map(drop)
 }
@@ -113,7 +113,7 @@ async fn send(request: RequestBuilder) -> Result<Response, Notice> {
         status if status.is_success() || status.is_redirection() => Ok(answer),
         StatusCode::GONE => Err("none of its files is left".into()),
         StatusCode::SERVICE_UNAVAILABLE | StatusCode::BAD_GATEWAY => {
-            Err("the way to this computer is not open".into())
+            Err("this computer cannot be reached".into())
         }
         status => Err(notice!("the answer was {}", public(&status))),
     }

@@ -49,7 +49,7 @@ impl Public {
             (None, Some(reason)) => Some(Trouble::NotIssued { name, reason }),
             (Some(old), Some(reason)) => Some(Trouble::NotRenewed { name, until: old.end(), reason }),
             (Some(old), None) if old.has_expired() => {
-                Some(Trouble::NotRenewed { name, until: old.end(), reason: "no new one has come yet".into() })
+                Some(Trouble::NotRenewed { name, until: old.end(), reason: "a new one has not arrived yet".into() })
             }
             _ => None,
         };

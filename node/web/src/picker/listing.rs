@@ -46,7 +46,7 @@ impl Folder {
 pub async fn list(query: Fields) -> Json<Listing> {
     let listing = match query.path("path") {
         Ok(path) => probe(path.as_path(), below).await.unwrap_or_else(|| Listing {
-            note: Some("This drive does not answer. Check that it is connected."),
+            note: Some("This drive is not responding. Check that it is connected."),
             ..Listing::default()
         }),
         Err(_) => Listing { folders: places().await, ..Listing::default() },
@@ -77,7 +77,7 @@ fn below(asked: &Path) -> Listing {
         ..Listing::default()
     };
     let Ok(entries) = path.read_dir() else {
-        return Listing { note: Some("Safelight cannot look into this folder."), ..here };
+        return Listing { note: Some("Safelight cannot open this folder."), ..here };
     };
     let entries: Vec<_> = entries.take(MAX_ENTRIES).flatten().collect();
     // Only links are followed: asking a mount point what it is would wait for its drive.

@@ -119,8 +119,9 @@ impl Setup {
         let address = listener.local_addr().map_err(unusable)?;
         let (fingerprint, serving) = network::serve_setup(listener, self.routes(), self.stop.clone())?;
         tell(&format!(
-            "Or set it up in a browser: https://THIS-MACHINE:{}\nThe browser will warn you. Go on if the certificate has this SHA-256 \
-             fingerprint: {fingerprint}\nOne-time code: {} (a restart makes a new one)",
+            "Or set it up in a browser: https://THIS-MACHINE:{}\nThe browser will warn you. Continue if the \
+             certificate has this SHA-256 fingerprint: {fingerprint}\nOne-time code: {} (it changes when \
+             Safelight restarts)",
             address.port(),
             self.code
         ));
@@ -217,7 +218,7 @@ impl Course {
     fn notes(&self) -> Vec<Notice> {
         let job = self.job.as_ref().filter(|_| self.wishes.is_recovery).map(Job::now).unwrap_or_default();
         let broke_off = job.failure().map(|failure| {
-            notice!("It broke off, so shoots and computers may be missing here: {}", failure.message)
+            notice!("The recovery was interrupted, so some shoots and computers may be missing here: {}", failure.message)
         });
         job.notices.into_iter().chain(broke_off).collect()
     }

@@ -55,15 +55,15 @@ pub async fn page(State(setup): State<Arc<Setup>>) -> Markup {
                     @let path = drive.display().to_string();
                     (form.checkbox(item(name_of(drive), &path), "source", &path, typed.all("source").contains(&path)))
                 }
-                small { "Plug in all that you have, then " a href=(FORM) { "look again" } ". Nothing on them is changed." }
+                small { "Plug in all backup drives that you have, then " a href=(FORM) { "look again" } ". Nothing on them is changed." }
                 (picker::folder(form.input("Or a folder with copies of them", "copies").typed(&typed).optional()))
             }
             (form.phrase(typed.exact("phrase")))
-            (picker::folder(form.input("Into the folder", "target").value(usual).typed(&typed).hint("Nothing there is written over.")))
+            (picker::folder(form.input("Into the folder", "target").value(usual).typed(&typed).hint("Existing files are not overwritten.")))
             button.button.main { "Bring the photos back" }
         }
     };
-    let about = "Your words and enough of the drives bring photos back, without any other computer.";
+    let about = "With your 24 words and enough backup drives, you can restore photos without any other computer.";
     step("Rescue photos from drives", about, setup.form(FORM, &fields))
 }
 
@@ -108,7 +108,7 @@ pub async fn progress(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal
     let body = html! {
         div #salvaging .parts.narrow data-live[done.is_none()] data-events="" {
             @if let Some(done) = &done { (result(done, &target.display().to_string())) } @else {
-                (heading("Reading the drives", "Leave them plugged in. It goes on if you close this page."))
+                (heading("Reading the drives", "Leave them plugged in. This continues if you close the page."))
                 section.card.stack { (how_far(&now)) }
                 (setup.form(PROGRESS, &|_| html! { button.button { "Stop" } }))
             }

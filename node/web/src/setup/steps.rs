@@ -120,7 +120,7 @@ pub async fn create(State(setup): State<Arc<Setup>>, fields: Fields) -> Next {
         setup.course().draft.clone().ok_or(WebError::StaleForm)?;
     for (at, word) in phrase.words().enumerate().filter(|(at, _)| asked.contains(at)) {
         if !fields.exact(&format!("word_{}", at + 1)).trim().eq_ignore_ascii_case(word) {
-            return Err(wrong(&format!("word_{}", at + 1), "it is not the one that was shown"));
+            return Err(wrong(&format!("word_{}", at + 1), "it does not match the word that was shown"));
         }
     }
     let (phrase, dir) = (parse_phrase(&phrase)?, setup.dir.clone());

@@ -32,11 +32,11 @@ const NOTES: [(&str, &str); 4] = [
     ("open", "Keep this page open and the screen on until all files are received."),
     (
         "screen",
-        "Keep this page in front: this browser does not send in the background. The screen stays on if it may.",
+        "Keep this page in front, because this browser does not upload in the background.",
     ),
     (
         "background",
-        "If you close this page, the browser goes on for some minutes. The rest is sent when you open it again.",
+        "If you close this page, the upload continues for a few minutes. The rest is sent when you open it again.",
     ),
     (
         "untrusted",

@@ -23,9 +23,9 @@ const QUIT_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub async fn send(how: &How, message: &Message) -> Result<(), Notice> {
     let How::Mail { to, from, server, port, encryption, user, password, certificate } = how else {
-        return Err(notice!("this is no mail address"));
+        return Err(notice!("this is not an e-mail address"));
     };
-    let address = |text: &str| text.parse::<Address>().map_err(|_| format!("'{text}' is no e-mail address"));
+    let address = |text: &str| text.parse::<Address>().map_err(|_| format!("'{text}' is not a valid e-mail address"));
     let sender = address(from)?;
     let mail = lettre::Message::builder()
         .from(Mailbox::new(Some("Safelight".to_owned()), sender.clone()))

@@ -26,6 +26,6 @@ pub async fn send(how: &How, message: &Message) -> Result<(), Notice> {
             How::Ntfy { .. } | How::Webhook { .. } | How::Ping { .. } => web::send(how, message).await,
         }
     };
-    let late = |_| notice!("the other side did not answer within {} seconds", public(&PATIENCE.as_secs()));
+    let late = |_| notice!("the server did not answer within {} seconds", public(&PATIENCE.as_secs()));
     tokio::time::timeout(PATIENCE, sent).await.map_err(late)?
 }

@@ -50,7 +50,7 @@ pub async fn send(how: &How, message: &Message) -> Result<(), Notice> {
             )
         }
         How::Ping { url, certificate, .. } => (certificate, Box::new(|client| client.get(url.as_str()))),
-        How::Desktop | How::Mail { .. } => return Err(notice!("this is no web address")),
+        How::Desktop | How::Mail { .. } => return Err(notice!("this is not a valid web address")),
     };
     let client = client(certificate.as_deref())?;
     // An error must not show the address: it may be all that keeps strangers out.
@@ -83,9 +83,9 @@ fn judge(status: StatusCode) -> Result<(), Notice> {
         StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
             Err(notice!("the server refuses the password or token ({})", public(&status.as_u16())))
         }
-        StatusCode::NOT_FOUND => Err(notice!("the server does not know this address (404)")),
+        StatusCode::NOT_FOUND => Err(notice!("the server did not find this address (404)")),
         status if status.is_redirection() => Err(notice!(
-            "the server sends on to another address ({}); name that one",
+            "the server redirects to another address ({}). Use that address instead",
             public(&status.as_u16())
         )),
         status => Err(notice!("the server answers with error {}", public(&status.as_u16()))),
@@ -98,7 +98,7 @@ pub fn explain(error: &reqwest::Error) -> Notice {
     while let Some(source) = reason.source() {
         reason = source;
     }
-    let what = if error.is_connect() { "the server cannot be reached" } else { "the server did not take it" };
+    let what = if error.is_connect() { "the server cannot be reached" } else { "the server did not accept the message" };
     notice!("{}: {}", Notice::from(what), Notice::of_error(reason))
 }
 

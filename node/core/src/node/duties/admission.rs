@@ -17,13 +17,14 @@ use crate::members::Permission;
 use crate::node::state::{Context, State};
 use crate::time::Now;
 
-const NEWCOMER_REMOVED: &str = "this computer was removed from the library, for good; set it up anew, with a new data folder and a new invite. \
-                                The photos on its drives can still be read with the recovery phrase: safelight salvage";
+const NEWCOMER_REMOVED: &str = "this computer was removed from the library, for good. Set it up again with a new \
+ data folder and a new invite. The photos on its drives can still be read with the recovery phrase: safelight \
+ salvage";
 
-const HOST_REMOVED: &str = "the node at that address was removed from the library; ask another one. With the recovery phrase the \
-                            photos on its drives can still be read: safelight salvage";
+const HOST_REMOVED: &str = "the computer at that address was removed from the library, so try another one. The \
+ photos on its drives can still be read with the recovery phrase: safelight salvage";
 
-const UNKNOWN: &str = "this invite is not known here; ask for a new one";
+const UNKNOWN: &str = "this invite is not known here. Ask for a new one";
 
 /// The invites that this node gave out, by the BLAKE3 hash of their secrets.
 #[derive(Debug, Default)]
@@ -93,7 +94,7 @@ impl Invites {
         let invite = self.invites.get(&hash).ok_or(UNKNOWN)?;
         let (role, is_new) = (invite.role, invite.used_by.is_none());
         if invite.used_by.is_some_and(|user| user != from) {
-            return Err("this invite was used already; ask for a new one".into());
+            return Err("this invite was used already. Ask for a new one".into());
         }
         if let Some(ending) = invite.ending(cx.now().wall) {
             return Err(ending_message(ending).into());
@@ -166,8 +167,7 @@ impl Invites {
         });
         if expected.is_none() && (&newcomer.name, &newcomer.site) != (name, site) {
             return Err(format!(
-                "this node came as {} at {} before, and that is what people are asked about; give the same name and \
-                 site, or ask for a new invite",
+                "this computer already asked to join as {} at {}. Use the same name and site, or ask for a new invite",
                 newcomer.name, newcomer.site
             ));
         }
@@ -228,19 +228,19 @@ fn refusal(request: &JoinRequest, from: NodeId, expected: Option<NodeId>) -> (St
                 "{name} at {site} came with a studio's invite that another node had come with before, and was \
                  refused: somebody else has the code"
             ),
-            "another node came with this invite before, and the inviting side was told; ask for a new one, and see who \
-             else got the code",
+            "another computer used this invite before, and the inviting computer was notified. Ask for a new \
+             invite, and find out who else has the code",
         ),
     }
 }
 
 fn ending_message(ending: Ending) -> &'static str {
     match ending {
-        Ending::Expired => "this invite has expired; ask for a new one",
-        Ending::Refused => "this invite was refused there; ask for a new one",
-        Ending::Withdrawn => "nobody waits for this invite any more; ask for a new one",
-        Ending::Restarted => "this invite ended when the computer that gave it restarted; ask for a new one",
-        Ending::Declined => "this invite ended when its short code was not confirmed here; ask for a new one",
+        Ending::Expired => "this invite has expired. Ask for a new one",
+        Ending::Refused => "this invite was refused there. Ask for a new one",
+        Ending::Withdrawn => "this invite is no longer active. Ask for a new one",
+        Ending::Restarted => "this invite ended when the computer that gave it restarted. Ask for a new one",
+        Ending::Declined => "this invite ended when its short code was not confirmed here. Ask for a new one",
     }
 }
 

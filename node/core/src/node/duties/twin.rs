@@ -66,15 +66,15 @@ impl Twin {
 
 fn ending(other: &NodeInfo) -> String {
     format!(
-        "another copy of this computer's data folder runs with the same key, and was there first: {}. So this one stops",
+        "another copy of this computer's data folder was already running with the same key: {}. This one has stopped",
         whereabouts(other)
     )
 }
 
 fn warning(other: &NodeInfo) -> String {
     format!(
-        "another copy of this computer's data folder runs with the same key: {}. It came later and stops by itself; \
-         `safelight status` says what to do",
+        "another copy of this computer's data folder is running with the same key: {}. It started later and \
+         stops automatically. `safelight status` says what to do",
         whereabouts(other)
     )
 }

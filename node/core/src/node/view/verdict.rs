@@ -118,13 +118,13 @@ impl State {
             let shoot = name.unwrap_or("this shoot");
             judgement.verdict = Verdict::AtRisk;
             judgement.reason =
-                format!("{shoot} cannot be read now: too much of it is on drives that do not answer.");
+                format!("{shoot} cannot be read now, because too many of its drives are offline.");
             judgement.remedy = Some(Remedy::TurnOn(self.to_bring_back(rolls)));
         } else if judgement.verdict == Verdict::Safe && sight.last.is_some() {
             judgement.verdict = Verdict::CatchingUp;
             judgement.reason =
-                "It was safe when another computer last answered. Whether it still is cannot be told \
-                                before one does."
+                "It was safe when another computer was last online. Safelight cannot confirm that until one \
+                 connects again."
                     .into();
         }
         if matches!(judgement.verdict, Verdict::AtRisk | Verdict::Lost) {

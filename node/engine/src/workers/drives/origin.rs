@@ -161,8 +161,8 @@ pub fn copies(engine: &Engine) -> Vec<Notice> {
         {
             warnings.push(notice!(
                 "drive-is-a-copy",
-                "{} is a copy of {}, so it is not used, and that drive goes on counting. Unplug it, or \
-                 see how it can be used: {}",
+                "{} is a copy of {}, so it is not used. The original drive still counts as a backup. Unplug the \
+                 copy, or see how you can use it: {}",
                 public(&path.display()),
                 public(&original),
                 Step::AddFolder { path: quoted(&path) }

@@ -54,7 +54,7 @@ pub(super) async fn report(library: &Library) {
             (None, Some(earlier)) => earlier.clone(),
             (None, None) if age(arrival, now_ms) < usual => return None,
             (None, None) => {
-                Gap { is_under_way: true, ..file_gap("it was received, and waits for its turn", shoot) }
+                Gap { is_under_way: true, ..file_gap("it was received, and is waiting to be stored", shoot) }
             }
         };
         Some((path, gap))

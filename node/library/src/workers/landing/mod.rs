@@ -203,8 +203,8 @@ impl Landing {
     fn write_off(&self, (id, arrival): &(u128, Arrival)) -> Result<(), Failure> {
         tracing::warn!("a received file was damaged or removed before it was stored");
         self.note_mishap(notice!(
-            "{} was damaged or removed on this computer before it was stored. Send it again, with all that \
-             came at that time, and check the drive that Safelight's data folder is on",
+            "{} was damaged or removed on this computer before it was stored. Send it again, with everything \
+             else that you sent at that time, and check the drive that Safelight's data folder is on",
             arrival.name
         ));
         self.apply(self.discard(*id)?)

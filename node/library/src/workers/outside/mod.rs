@@ -161,7 +161,7 @@ impl Worker for OutsideJobs {
 
     async fn work(&mut self) -> Result<Next, Failure> {
         let roots = self.mount_table.ask(roots).await;
-        let roots = roots.ok_or_else(|| Failure::new("the system does not list its drives in time"))?;
+        let roots = roots.ok_or_else(|| Failure::new("the system did not list its drives in time"))?;
         let gone = self.roots.extract_if(.., |path, _| !roots.contains(path));
         for inlet in Vec::from_iter(gone.filter_map(|(_, root)| root.name.as_deref().map(inlet))) {
             self.judged_at = None;
@@ -337,7 +337,8 @@ fn roots() -> BTreeSet<PathBuf> {
 fn loose_files_advice() -> Notice {
     notice!(
         "job-outside",
-        "this folder is outside your protected folders, and has photos of a job, with new or changed work. Move them into a protected folder"
+        "this folder is outside your protected folders, and has new or changed photos of a job. Move them into a \
+         protected folder"
     )
 }
 
@@ -356,7 +357,8 @@ fn advice(folder_to_protect: &Path) -> Notice {
     let step = Step::WatchJobs { folder: folder_to_protect.display().to_string() };
     notice!(
         "job-outside",
-        "this folder is outside your protected folders, and has new or changed work among your jobs. If you work on it here, protect it: `{}`",
+        "this folder is outside your protected folders, and has new or changed work. If you work on it here, \
+         protect it: `{}`",
         step
     )
 }

@@ -105,7 +105,7 @@ impl Copy {
         self.check()?;
         let mut state = self.0.lock();
         let whole = state.wanted.is_empty() && state.files.iter().all(|file| file.left == 0);
-        state.stream.take().filter(|_| whole).ok_or_else(|| stop("not all of it came"))
+        state.stream.take().filter(|_| whole).ok_or_else(|| stop("the data was incomplete"))
     }
 }
 
@@ -141,7 +141,7 @@ impl File {
             return Ok(());
         }
         let hash: Option<Hash> = self.hasher.take().map(|hasher| hasher.finalize().into());
-        if hash == Some(self.hash) { Ok(()) } else { Err(stop("a file of it is not what its hash says")) }
+        if hash == Some(self.hash) { Ok(()) } else { Err(stop("a file does not match its checksum")) }
     }
 }
 

@@ -161,7 +161,7 @@ async fn measure(engine: &Arc<Engine>) -> Result<(), Failure> {
 }
 
 fn catalog_of(engine: &Engine, roll: &Roll) -> Result<Catalog, Failure> {
-    let key = engine.reading_key.as_ref().ok_or_else(|| Failure::new("this node cannot read the library"))?;
+    let key = engine.reading_key.as_ref().ok_or_else(|| Failure::new("this computer cannot read the library"))?;
     engine.catalogs.catalog(engine.library_id, roll, key).map_err(|error| Failure::new(error.to_string()))
 }
 
@@ -189,7 +189,7 @@ async fn write(
 ) -> Result<(Written, Catalog), Failure> {
     let outline =
         Outline::new(list, copied).filter(|outline| outline.catalog.references().len() <= REFERENCES);
-    let outline = outline.ok_or_else(|| Failure::new("its list of files cannot be"))?;
+    let outline = outline.ok_or_else(|| Failure::new("its list of files is invalid"))?;
     let (shoot, mut stream) = start(engine, like, &outline).await?;
     for (roll, kept) in &outline.sources {
         stream = read(engine, *roll, kept, stream).await?;
@@ -207,7 +207,7 @@ async fn record(
     if !engine.core.ask(is_of_use).await? {
         undo(written).await;
         return Err(Failure::new(
-            "it is of no use any more: files were deleted, or packed by another meanwhile",
+            "it is out of date, because its files were deleted or repacked meanwhile",
         ));
     }
     written.record(engine).await?;
@@ -232,7 +232,7 @@ async fn start(engine: &Arc<Engine>, old: &Roll, outline: &Outline) -> Result<(S
         .sparing(engine, size)
         .await?
         .place_whole(size)
-        .ok_or_else(|| Failure::new("there is no room for a new roll that meets the rule"))?;
+        .ok_or_else(|| Failure::new("there is not enough space to store the remaining files safely"))?;
     let (worker, of) = (Arc::clone(engine), shoot.clone());
     let mut random = new_rng()?;
     let stream = blocking(move || Stream::start(&worker, &of, placement, &mut random)).await;

@@ -22,13 +22,13 @@ use crate::tally::Fate;
 use crate::walk::{VANISHED, why_unreadable};
 use crate::watches::WatchState;
 
-pub const DELETED: &str = "it still lies here, but it was deleted from the library. Take the delete back, add it to a shoot again, or remove it here";
+pub const DELETED: &str = "it is still in this folder, but was deleted from the library. Restore it from the trash, add it to a shoot again, or remove it here";
 const EMPTY: &str =
     "it is empty. If it is stored only in a cloud, download it. Otherwise replace or delete it";
-const RESTLESS: &str = "it keeps changing. It is taken in once the program that writes it has finished";
-const HELD: &str = "many files here may be damaged, so these are not taken in until you decide";
+const RESTLESS: &str = "it keeps changing. It will be backed up once its program has finished writing it";
+const HELD: &str = "many files here may be damaged, so these are not backed up until you decide";
 const IN_PACKAGE: &str =
-    "it is recorded together with the rest of its catalog, once that can be read and has stopped changing";
+    "it will be backed up with the rest of its catalog, once that can be read and has stopped changing";
 /// The code of the gap that stands for all files in the queue.
 pub const QUEUED: &str = "queued";
 /// The code of the gap of a folder that cannot be scanned.
@@ -51,7 +51,7 @@ impl Watcher {
             files,
             is_under_way: true,
             ..file_gap(
-                notice!("new files in this folder are still being taken in").coded(QUEUED),
+                notice!("new files in this folder are still being backed up").coded(QUEUED),
                 self.shoot(),
             )
         }
@@ -61,7 +61,8 @@ impl Watcher {
         let path = quoted(&self.folder.path);
         notice!(
             "original-damaged",
-            "it is blank, or has changed although its date has not. Its drive may be failing. Your backup has the earlier file: `{}`. If you or one of your programs changed it: `{}`",
+            "it is blank, or has changed although its date has not. Its drive may be failing. To restore the \
+             earlier file: {}. If you or one of your programs changed it: {}",
             Step::RefillFolder { path: path.clone() },
             Step::AcceptInFolder { path }
         )
@@ -233,7 +234,7 @@ fn troubles(scan: &Scan) -> impl Iterator<Item = (&Path, Notice)> {
         .iter()
         .filter_map(|(path, why)| Some((path, why_unreadable(why.as_ref()?))))
         .filter(|(_, why)| why.code() != VANISHED);
-    let closed = closed.map(|(path, why)| (path, notice!("this whole folder cannot be read. {}", why)));
+    let closed = closed.map(|(path, why)| (path, notice!("this folder cannot be read. {}", why)));
     let unreadable = scan.found.iter().filter_map(|(path, found)| {
         if let Found::Unreadable(why) = found { Some((path, why_unreadable(why))) } else { None }
     });

@@ -74,8 +74,9 @@ fn offer_to_split(jobs: &[CardJob], shoot: &str) -> Option<Notice> {
     let [first, second, ..] = jobs else { return None };
     Some(notice!(
         "card-has-jobs",
-        "Your last card has photos from {}, {}, and from {}, {}. All went into '{}'. If they are of different jobs, drag one job's \
-         photos into a folder of their own in your working folder, or split the shoot: `{}`",
+        "Your last card may hold two jobs. It has photos from {}, {}, and from {}, {}. All of them went into \
+         '{}'. If they are different jobs, drag one job's photos into their own folder in your working folder, \
+         or split the shoot: {}",
         &first.day,
         &first.hours,
         &second.day,

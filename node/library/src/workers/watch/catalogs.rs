@@ -47,7 +47,8 @@ pub fn is_paused(scan: &Scan, path: &[u8]) -> bool {
 pub fn open_note(path: &Path, before: Option<&FileItem>) -> Notice {
     notice!(
         "catalog-open",
-        "the catalog {} is open. Its latest changes are backed up during a pause, at least once an hour, or when you close it. {}",
+        "The catalog {} is open. Its latest changes are backed up during a pause, at least once an hour, or when \
+         you close it. {}",
         plain(&path.display().to_string()),
         public(&last_kept(before))
     )

@@ -150,7 +150,8 @@ impl Watcher {
         let reason = match &self.unsent {
             Some(why) => notice!("this edit is only on this computer so far: {}", why),
             None => notice!(
-                "this edit is only on this computer so far. It goes to your other places when you pause, and within {}",
+                "this edit is only on this computer so far. It is copied to your other places when you pause, or \
+                 within {}",
                 public(&about(gather(self.folder.store())))
             ),
         };

@@ -61,7 +61,7 @@ fn check(folder: &Folder, links: &[PathBuf]) -> (Gaps, Option<Notice>) {
 
 fn why(target: &Path) -> Notice {
     notice!(
-        "it is a symbolic link to {}, which is not backed up. Protect the folder that it leads to",
+        "it is a symbolic link to {}, which is not backed up. Protect the folder that it points to",
         target
     )
     .coded(LEADS_OUT)
@@ -71,10 +71,10 @@ fn warning(links: &[&PathBuf]) -> Option<Notice> {
     let (first, others) = links.split_first()?;
     let more = match others.len() as u64 {
         0 => String::new(),
-        count => format!(". The same holds for {}", counted(count, "other link", "other links")),
+        count => format!(". The same applies to {}", counted(count, "other link", "other links")),
     };
     let text = notice!(
-        "{} is a symbolic link. What it leads to is not backed up: watch that folder, too, or leave the link out{}",
+        "{} is a symbolic link, and its target is not backed up. Watch the target folder too, or exclude the link{}",
         first.as_path(),
         more
     );

@@ -15,8 +15,9 @@ use crate::ingest::survey::{Found, sources};
 
 /// Further files are counted by the folder that they are in.
 const MAX_NAMED: usize = 1000;
-const MISPLACED: &str = "it was saved here while this folder's drive was not at this path, so it lies on another drive. \
-    With the folder's drive unplugged, move it somewhere else. Then plug the drive in and move it back. If the folder is meant to be here now, choose it again";
+const MISPLACED: &str = "it was saved while this folder's drive was unplugged, so it is on another drive. Unplug \
+ the folder's drive, and move the file somewhere else. Then plug the drive in and move the file back. If the \
+ folder is meant to be here now, choose it again";
 const STRANGER: &str = "a new folder has taken this path, and its files are not backed up. With its drive plugged in, choose it as your \
     working folder again, or watch it";
 

@@ -13,8 +13,8 @@ use crate::checkout::folder::Folder;
 use crate::watches::WatchSettings;
 
 const PREFIX: &str = "left on ";
-const DISPLACED: &str = "new work in this whole folder is not backed up, since another folder has taken its old path. With its drive \
-    plugged in, watch it here, too";
+const DISPLACED: &str = "new work in this folder is not backed up, because another folder now has its old path. \
+ Plug in its drive, and watch it here too";
 
 /// The inlet of the folder at `place`. `None` if its drive has no id.
 pub fn inlet(place: &Place) -> Option<Inlet> {

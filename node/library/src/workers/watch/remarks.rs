@@ -51,8 +51,8 @@ impl Watcher {
         (!counts_originals.await.unwrap_or(false)).then(|| {
             notice!(
                 "photo-looks-damaged",
-                "The last save of {} in {} looks damaged. Your backup also has the version before. If the photo does not open, bring \
-                 that back: `{}`. If it is fine: `{}`",
+                "The last save of {} in {} looks damaged. Your backup also has the previous version. If the \
+                 photo does not open, restore that version: {}. If it is fine: {}",
                 sample(&paths),
                 &self.folder.path,
                 Step::RefillFile { path: folder.clone(), file: first.clone() },
@@ -65,7 +65,7 @@ impl Watcher {
 fn unmounted(path: &Path) -> Notice {
     notice!(
         "folder-unmounted",
-        "nothing is mounted at {}. The library has that folder as it was last seen",
+        "No drive is connected at {}. The library has that folder as it was last seen",
         path
     )
 }
@@ -73,8 +73,8 @@ fn unmounted(path: &Path) -> Notice {
 fn displaced(folder: &Folder, top: &Path) -> Notice {
     notice!(
         "folder-displaced",
-        "the drive that was at {} is at {} now, and is not backed up there, since another has its name. \
-         Watch it there, too",
+        "The drive that was at {} is now at {}, and is not backed up there. Another drive has its old name. \
+         Watch it in its new location too",
         folder.path,
         top
     )
@@ -86,8 +86,8 @@ fn passed_over(folder: &Folder) -> Option<Notice> {
     folder.path.read_dir().ok()?.flatten().find(|entry| !is_clutter(&entry.file_name()))?;
     Some(notice!(
         "folder-passed-over",
-        "the drive that was at {} is backed up at {} now. Another has its old name, and is not backed up. \
-         Give that a name of its own, and watch it",
+        "The drive that was at {} is now backed up at {}. Another drive has its old name, and is not backed up. \
+         Rename that drive, and watch it",
         folder.path,
         top
     ))
@@ -98,8 +98,8 @@ fn swapped(folder: &Folder) -> Option<Notice> {
     folder.has_changed_drive().then(|| {
         notice!(
             "folder-swapped",
-            "{} is on another drive than before. If you use both, do not put the missing files back: give \
-         each drive a new name of its own, and watch both",
+            "{} is on another drive than before. If you use both drives, do not put the missing files back. Give \
+             each drive its own name, and watch both",
             folder.path
         )
     })
@@ -109,8 +109,8 @@ fn swapped(folder: &Folder) -> Option<Notice> {
 fn set_aside(top: &Path) -> Option<Notice> {
     let aside = Some(top.join(SET_ASIDE)).filter(|aside| aside.exists())?;
     let note = notice!(
-        "going back has put files into {}, which is not backed up and may hold the only copy of your \
-         latest work. Take out what you need, then delete that folder",
+        "A restore set files aside in {}. That folder is not backed up, and may hold the only copy of your \
+         latest work. Take out what you need, then delete it",
         aside
     );
     Some(note.coded(WAS_SET_ASIDE))
@@ -121,8 +121,7 @@ pub fn reminder(path: &str, seen_ms: u64) -> Option<Notice> {
     (wall_millis().saturating_sub(seen_ms) > REMINDER_MS).then(|| {
         notice!(
             "folder-away",
-            "{} is backed up as last seen on {}. Plug its drive in, in case it has changed; `{}` lists \
-             the folders",
+            "{} is backed up as last seen on {}. Plug its drive in, in case it has changed. To see your folders: {}",
             plain(path),
             public(&AsOf(seen_ms).local()),
             Step::Watches
@@ -134,7 +133,7 @@ pub fn reminder(path: &str, seen_ms: u64) -> Option<Notice> {
 pub fn unwatched_share(path: &str, studio: &str) -> Notice {
     notice!(
         "share-unwatched",
-        "{} is backed up as last seen. Its share is not connected here, and {}, which also protects it, is off or out of reach",
+        "{} is backed up as last seen. Its share is not connected here, and {}, which also protects it, is offline",
         plain(path),
         public(&plain(studio))
     )

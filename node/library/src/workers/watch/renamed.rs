@@ -176,7 +176,7 @@ fn has_most(top: &Path, sample: &Tree) -> bool {
 fn advice(found: &Path) -> Notice {
     let step = Step::WatchJobs { folder: found.display().to_string() };
     notice!(
-        "this whole folder was protected under another name, and new work in it is not backed up. Protect it again: `{}`",
+        "this folder was protected under another name, and new work in it is not backed up. Protect it again: `{}`",
         step
     )
 }

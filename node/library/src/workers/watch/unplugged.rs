@@ -30,7 +30,7 @@ pub const UNIDENTIFIED: &str = "folder-unidentified";
 const HAS_NO_ID: &str = "its drive is not here, and Safelight cannot recognise that drive under another name. Plug it in, or watch the folder where it is now";
 const LEFT_ON_NAMESAKE: &str = "its drive was unplugged before the latest changes were backed up, and another drive has taken its name. Plug the first in again";
 const UNWATCHED: &str = "this folder is no longer watched, and some work in it was never backed up. Watch it again to back that up";
-const WAS_EXCLUDED: &str = "its drive may have files that you no longer leave out. Plug it in";
+const WAS_EXCLUDED: &str = "its drive may have files that you no longer exclude. Plug it in";
 pub const STILL_AWAY: &str = "its drive was unplugged before the latest changes were backed up, and the one that is here now may be another. Plug the first in again, and answer the question about missing files";
 
 impl Watcher {

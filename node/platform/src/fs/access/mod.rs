@@ -35,18 +35,18 @@ pub fn explain_unreadable(error: &io::Error) -> String {
         }
         _ if sys::is_held(error) => "Another program has it open. Close it there, then try again".to_owned(),
         ErrorKind::PermissionDenied => format!(
-            "Permission denied: Safelight runs as user {}, who may not read it. Give that user the right to read \
-             it, or copy it to another folder, then try again",
+            "Permission denied: Safelight runs as user {}, who may not read it. Give that user permission to \
+             read it, or copy it to another folder, then try again",
             user()
         ),
         // macOS gives EDEADLK to a login item that reads a file, or lists a folder, that would have to be downloaded.
         ErrorKind::Deadlock => {
-            "It is stored only in the cloud. Download it, or have it always kept on this computer, then try again"
+            "It is stored only in the cloud. Download it, or set it to stay on this computer, then try again"
                 .to_owned()
         }
         ErrorKind::NotFound => "No such file or folder; is its card or drive still there?".to_owned(),
         _ if sys::is_fault_of_medium(error) => {
-            format!("{error}: the card, its reader or the cable fails; try another reader, then ingest again")
+            format!("{error}: the card, its reader or the cable is faulty. Try another reader, then import again")
         }
         _ => error.to_string(),
     }

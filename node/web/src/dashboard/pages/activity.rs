@@ -39,7 +39,7 @@ pub async fn activity(page: Page) -> Shown {
     all.sort_by(|one, other| other.0.cmp(&one.0));
     let (shown, pager) = paged(&page, &all, LINES_ON_A_PAGE);
     let body = html! {
-        (heading("Activity", "What happened in your library, the latest first."))
+        (heading("Activity", "Recent events in your library, newest first."))
         div #activity .parts data-live {
             (job::running(&page))
             (line::transfers(&page, &glance.status))
@@ -54,7 +54,7 @@ fn of_jobs(page: &Page) -> Vec<Happening> {
     let ended = page.jobs().into_iter().filter_map(|begun| {
         let end = match begun.job.exit()? {
             Exit::Done => "done",
-            Exit::Attention => "done, but have a look",
+            Exit::Attention => "done, but needs your attention",
             _ => "did not work",
         };
         let what = html! {
@@ -72,7 +72,7 @@ fn of_places(status: &StatusDoc) -> Vec<Happening> {
     for drill in &status.drills {
         let (files, end) =
             (counted(drill.files_tested, "file", "files"), if drill.passed { "passed" } else { "failed" });
-        note(Some(&drill.at), format!("A rehearsal with {files} and without {} {end}.", drill.without));
+        note(Some(&drill.at), format!("A restore test of {files} without {} {end}.", drill.without));
     }
     for silent in &status.silent {
         note(silent.since.as_ref(), format!("{} stopped answering.", silent.name));

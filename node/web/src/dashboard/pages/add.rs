@@ -54,9 +54,9 @@ async fn add(page: Page, Extension(caller): Extension<Caller>) -> Shown {
     let cards = tokio::time::timeout(CARDS_TIME, page.ask(Cards {})).await.ok().transpose()?;
     let (glance, inbox, shoot) = (page.glance().await?, inbox(&page).await?, page.query.exact("shoot"));
     let about = match &cards {
-        None => "A card reader does not answer. Plug it in again, then",
-        Some(found) if found.cards.is_empty() => "No card is in the studio computer. Put one in, then",
-        Some(_) => "Nothing on a card is changed. For one more card,",
+        None => "A card reader is not responding. Plug it in again, then",
+        Some(found) if found.cards.is_empty() => "No card is in the studio computer. Insert one, then",
+        Some(_) => "Safelight never changes a card. To add another card,",
     };
     let mut taken = page.jobs();
     taken.retain(|begun| matches!(begun.view, View::Card(_)));
@@ -125,7 +125,7 @@ fn options(form: &Form, shoot: &str) -> Markup {
                     (form.input("Minutes to add", "minutes").kind("number").optional())
                 }
             (form.checkbox("Leave out photos that are already in another shoot", "only-new", "yes", true))
-            (form.checkbox("Read every file twice, for a reader that you doubt", "twice", "yes",false))
+            (form.checkbox("Read every file twice, if you doubt the card reader", "twice", "yes",false))
         }))
     }
 }
@@ -138,10 +138,10 @@ fn from_folders(page: &Page, shoot: &str) -> Markup {
                 small { (ONCE) }
                 button.button.main { "Add this folder" }
             })))
-            (page.fold("archive", "An old archive, a shoot for each folder", &|| page.form("/add/archive", &|form| html! {
+            (page.fold("archive", "An old archive, with one shoot for each folder", &|| page.form("/add/archive", &|form| html! {
                 (picker::folder(form.input("The archive's folder", "folder"))) button.button.main { "See what is in it" }
             })))
-            (fold("automatic", "Phones and cards that add by themselves", html! {
+            (fold("automatic", "Add from phones and cards automatically", html! {
                 a.button href="/settings/folders" { "Set that up" }
             }))
         }
@@ -190,7 +190,7 @@ async fn again(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
 
 fn eject(fields: &Fields) -> Asked {
     let path = serde_json::from_str(fields.exact("card")).map_err(|error| wrong("card", error))?;
-    let about = "Only its two lights say whether you may format it.";
+    let about = "Open it to see whether you can format it.";
     let show = move |done: &Ejected, _: &Page| match &done.problem {
         None => answer(Tone::Quiet, "You can", "pull it out", about),
         Some(problem) => setback("Leave it", "in the reader", &problem.into()),
@@ -201,13 +201,13 @@ fn eject(fields: &Fields) -> Asked {
 fn look_at_archive(fields: &Fields) -> Asked {
     let path = fields.path("folder")?;
     let request = Archive { paths: vec![path.clone()] };
-    Ok(Task::shown("Looking at an archive", "/add", request, move |found, page| archive(&path, found, page)))
+    Ok(Task::shown("Scanning an archive", "/add", request, move |found, page| archive(&path, found, page)))
 }
 
 fn archive(path: &RawPath, found: &ArchiveDoc, page: &Page) -> Markup {
     let about = html! {
-        "Nothing is stored yet. Those that were added before are not ticked. "
-        @if let Some(remedy) = &found.remedy { "Your drives cannot protect all of it. " (sentence(remedy)) }
+        "Nothing is stored yet. Shoots that you added before are not ticked. "
+        @if let Some(remedy) = &found.remedy { "Your drives are not enough to back up all of it. " (sentence(remedy)) }
     };
     let content = |form: &Form| {
         html! {
@@ -225,7 +225,7 @@ fn archive(path: &RawPath, found: &ArchiveDoc, page: &Page) -> Markup {
         (heading(format!("Found {}", counted(shoots, "shoot", "shoots")), about))
         (card::failed_files("These cannot be read", &found.files_failed))
         section.card.stack.hint {
-            p { "Do you still work in this folder? Then protect it instead, and your later changes are backed up, too." }
+            p { "Do you still work in this folder? Then protect it instead, and your later changes are backed up too." }
             (page.button("Protect this folder", protect::PROTECT, &[("folder", &path.as_path().display().to_string())]))
         }
         @if shoots > 0 { section.card { (page.form("/add/folders", &content)) } }

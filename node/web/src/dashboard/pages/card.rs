@@ -37,13 +37,13 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
     let request = &card.request;
     let paths: Vec<_> = request.paths.iter().map(|path| path.as_path().display().to_string()).collect();
     let which =
-        format!("From {} into {}, begun {}.", paths.join(", "), request.shoot, moment(&rfc3339(begun.at_ms)));
+        format!("From {} into {}, started {}.", paths.join(", "), request.shoot, moment(&rfc3339(begun.at_ms)));
     if !now.has_ended() {
         return Ok(under_way(&which, now));
     }
     if card.was_swapped().await {
-        let about = html! { "This page was about the card before it. " a href="/add" { "Add the one in the reader" } "." };
-        return Ok(answer(Tone::Risk, "A card was put in since.", "Keep it", about));
+        let about = html! { "This page was about the previous card. " a href="/add" { "Add the card in the reader" } "." };
+        return Ok(answer(Tone::Risk, "Another card was inserted.", "Keep it", about));
     }
     let again = page.button("Read it again", "/add/again", &[("job", &begun.id)]);
     let Some(done) = now.done.as_ref().and_then(|done| done.document.get::<IngestDoc>()) else {
@@ -74,7 +74,7 @@ fn under_way(which: &str, now: &JobDoc) -> Markup {
             (Tone::Busy, state, Light::On, Light::Waiting)
         }
         (false, true) => (Tone::Risk, "Some files could not be read".into(), Light::Off, Light::Off),
-        (false, false) => (Tone::Busy, "It is being read".into(), Light::Waiting, Light::Off),
+        (false, false) => (Tone::Busy, "It is being imported".into(), Light::Waiting, Light::Off),
     };
     html! { (answer(tone, "Keep the card.", &state, which)) section.card.stack { (lights(first, second)) (how_far(now)) } }
 }
@@ -103,17 +103,17 @@ fn ended(
     let light = |is_on| if is_on { Light::On } else { Light::Off };
     let about = html! {
         (which) " " (counted(done.files_new, "new file", "new files")) ", " (bytes(done.bytes)) "."
-        @if done.files_known > 0 { " Known already, and not stored twice: " (number(done.files_known)) "." }
+        @if done.files_known > 0 { " Already in your library: " (number(done.files_known)) "." }
     };
     html! {
         @match (is_whole, is_safe) {
             (true, true) if !card.is_whole => (answer(Tone::Safe, "This folder is", "safe", html! {
-                (about) " " strong { "If it is on a card, format that only if nothing else is on it." }
+                (about) " " strong { "If this folder is on a card, the card's other files were not checked." }
             })),
             (true, true) => (answer(Tone::Safe, "The card is", "safe to format", about)),
             (true, false) if is_damaged => (answer(Tone::Risk, "Some files look damaged.", "Keep the card", about)),
             (true, false) => (answer(Tone::Risk, "Not safe yet.", "Keep the card", about)),
-            (false, _) => (answer(Tone::Risk, "Not all of it is in.", "Keep the card", about)),
+            (false, _) => (answer(Tone::Risk, "Some files were not imported.", "Keep the card", about)),
         }
         section.card.stack {
             (lights(light(is_whole), light(is_safe)))
@@ -123,7 +123,7 @@ fn ended(
             } @else if !notices.is_empty() {
                 @for why in &notices { (advised(why, true, false)) }
             } @else if is_whole && !is_safe && !is_damaged {
-                p { "The " a href="/" { "overview" } " says what is missing. This light turns green by itself." }
+                p { "The " a href="/" { "overview" } " shows what is missing. This page updates automatically." }
             }
             @if let Some(copy) = &done.working_copy {
                 @for folder in &copy.folders { small { "Plain files for editing are in " strong { (folder) } "." } }
@@ -137,7 +137,7 @@ fn ended(
                 }
             }
         }
-        (failed_files("Not taken in. If they cannot be read, try another card reader", &done.files_failed))
+        (failed_files("These were not imported. If they cannot be read, try another card reader", &done.files_failed))
         (failed_files("Stored, but these files look damaged", &done.files_damaged))
     }
 }
@@ -148,8 +148,8 @@ pub fn failed_files(title: &str, files: &[FailedFileDoc]) -> Markup {
 
 fn lights(first: Light, second: Light) -> Markup {
     let lights = [
-        (first, "Copied and verified here", "Every file is read back from the drives."),
-        (second, "Safe to format the card", "As soon as its files are kept as your rule asks."),
+        (first, "Copied and verified here", "Safelight reads every file back to check it."),
+        (second, "Safe to format the card", "All files have enough backups."),
     ];
     html! {
         @for (light, name, about) in lights {

@@ -60,9 +60,10 @@ async fn folders(page: Page) -> Shown {
     let watched = page.ask(WatchList {}).await?.folders;
     let about = match all.is_empty() {
         true => {
-            "No folder has a history yet. The working folder, watched folders and imported archives get one by themselves."
+            "No folder has a history yet. Safelight keeps one for the working folder, watched folders and \
+             imported archives."
         }
-        false => "Each time a folder has changed, the library remembers what lay where.",
+        false => "Safelight saves a snapshot each time a folder changes.",
     };
     let body = html! {
         (heading("Go back to…", about))
@@ -106,7 +107,7 @@ async fn folders(page: Page) -> Shown {
         @for one in &all {
             section.card.stack {
                 h2 { (one.folder) }
-                small { (sentence(format!("{} folder of {}, remembered since {}", one.kind, one.computer, one.since.local()))) }
+                small { (sentence(format!("{} folder on {}, backed up since {}", one.kind, one.computer, one.since.local()))) }
                 (when_and_where(&page, one, ""))
             }
         }
@@ -137,7 +138,7 @@ pub fn when_and_where(page: &Page, history: &HistoryDoc, only: &str) -> Markup {
         )
     };
     let times = Vec::from_iter(
-        [(String::new(), "As it last was".to_owned())].into_iter().chain(history.moments.iter().map(words)),
+        [(String::new(), "The latest backup".to_owned())].into_iter().chain(history.moments.iter().map(words)),
     );
     let own = protected(page.app())
         .into_iter()
@@ -146,7 +147,7 @@ pub fn when_and_where(page: &Page, history: &HistoryDoc, only: &str) -> Markup {
     let here = own
         .or(facts::working_folder(page.app().engine())
             .filter(|_| history.kind == "working" && only.is_empty()));
-    let hint = "On this computer. Nothing there is written over.";
+    let hint = "A folder on this computer. Existing files are not overwritten.";
     page.form(RESTORE, &|form| html! {
         (form.hidden("of", &history.folder)) (form.hidden("from", &history.node)) (form.hidden("only", only))
         div.row { (form.select("From when", "time", &times, "")) (form.input("Or the end of any day", "day").kind("date").optional()) }
@@ -210,17 +211,17 @@ fn preview(done: &WorkingDoc, page: &Page, asked: &Fields) -> Markup {
     let paths = |title: &str, paths: &[String]| {
         list(&format!("{title} ({})", paths.len()), paths, |path| html! { p { (path) } })
     };
-    let about = "Nothing has changed yet. What the folder has now stays in the library, or is set aside in the folder.";
+    let about = "Nothing has changed yet. The current files stay in your backup, or are set aside in the folder.";
     html! {
         (heading(format!("Go back to {}?", moment.local()), about))
         @if [&changes.added, &changes.replaced, &changes.removed, &changes.set_aside].iter().all(|list| list.is_empty()) {
             p.card { "No file would change." }
         }
         (paths("Come back", &changes.added))
-        (paths("Become as they were", &changes.replaced))
-        (paths("Are taken out of the folder", &changes.removed))
-        (paths("Are set aside, since the library does not have them", &changes.set_aside))
-        (paths("Cannot come back, since they were deleted from the library", &changes.unavailable))
+        (paths("Will be replaced by their earlier versions", &changes.replaced))
+        (paths("Will be removed from the folder", &changes.removed))
+        (paths("Will be set aside, because they are not backed up", &changes.set_aside))
+        (paths("Cannot be restored, because they were deleted from the library", &changes.unavailable))
         (page.button("Go back", BACK, &[("time", &moment.to_string()), from, own, only, watched, ("agreed", "yes")]))
     }
 }
@@ -265,9 +266,9 @@ pub fn problem(done: &WorkingDoc) -> Option<&Notice> {
 pub fn exceptions(done: &WorkingDoc) -> Markup {
     let unavailable = done.changes.as_ref().map(|changes| changes.unavailable.as_slice()).unwrap_or_default();
     html! {
-        (list("Not back, since they were deleted from the library", unavailable, |path| html! { p { (path) } }))
+        (list("Not restored, because they were deleted from the library", unavailable, |path| html! { p { (path) } }))
         @for copy in &done.copied { (earlier_versions(&copy.earlier_versions)) (list("Not done", &copy.not_done, |path| html! { p { (path) } })) }
-        (list("Written under another name, since this drive cannot hold theirs", &done.renamed, |path| html! { p { (path) } }))
+        (list("Renamed, because this drive does not allow their names", &done.renamed, |path| html! { p { (path) } }))
         (never_kept(&done.left_out))
     }
 }
@@ -277,7 +278,7 @@ pub fn earlier_versions(paths: &[String]) -> Markup {
 }
 
 pub fn never_kept(paths: &[String]) -> Markup {
-    list("Left out as caches or litter, or by your patterns", paths, |path| html! { p { (path) } })
+    list("Not backed up, because they are caches, system files or excluded by you", paths, |path| html! { p { (path) } })
 }
 
 /// What this computer took over from the studio that it replaces.

@@ -63,7 +63,7 @@ async fn job(page: Page, Path(id): Path<String>) -> Result<Response, Refusal> {
 
 fn under_way(page: &Page, begun: &Begun, now: &JobDoc) -> Markup {
     let about = html! {
-        "It goes on if you leave this page."
+        "This continues if you leave the page."
         @if !page.is_vault() { " Meanwhile you can " a href="/shoots" { "look through your shoots" } "." }
     };
     html! { (heading(&begun.title, about)) section.card.stack { (how_far(now)) } }

@@ -31,7 +31,7 @@ fn pause(fields: &Fields) -> Asked {
 
 fn put_first(fields: &Fields) -> Asked {
     Ok(Task::new(
-        "Putting a shoot first",
+        "Moving a shoot to the front",
         "/",
         ConfigSet { key: SEND_FIRST.into(), value: fields.required("shoot")? },
     ))
@@ -54,7 +54,7 @@ pub fn turn(page: &Page, shoot: &ShootDoc) -> Markup {
             p {
                 (bytes(shoot.pending_bytes)) " to go"
                 @if let Some(seconds) = shoot.eta_seconds { ", sent in " (about(Duration::from_secs(seconds))) } "."
-                @if is_first { " It goes before all other shoots." }
+                @if is_first { " It is uploaded before all other shoots." }
             }
             @if page.may_decide() && !is_first { (page.button("Send this shoot first", "/line/first", &[("shoot", &shoot.id)])) }
         }
@@ -74,7 +74,7 @@ pub fn transfers(page: &Page, status: &StatusDoc) -> Markup {
                     small.end {
                         (bytes(transfer.bytes_done)) " of " (bytes(transfer.bytes_total)) " · "
                         @match (is_there, begins, transfer.eta_seconds) {
-                            (false, ..) => { "goes on when it answers" }
+                            (false, ..) => { "continues when it is online" }
                             _ if status.paused.is_some() => { "paused" }
                             (_, Some(time), Some(seconds)) => { "goes on at " (time) ", done in " (about(Duration::from_secs(seconds))) }
                             (_, Some(time), _) => { "goes on at " (time) }

@@ -31,7 +31,7 @@ pub fn routes() -> Routes {
         act(|fields| Ok(Task::new("Updating a link", HERE, LinkUpdate { id: fields.required("link")? })));
     let gateway = act(|fields| {
         let request = ConfigSet { key: GATEWAY.into(), value: fields.required("computer")? };
-        Ok(Task::new("Opening the way for clients", HERE, request))
+        Ok(Task::new("Setting up client access", HERE, request))
     });
     Router::new()
         .route(HERE, get(links))
@@ -44,8 +44,8 @@ async fn links(page: Page) -> Shown {
     let ClientLinksDoc { links, warnings } = page.ask(LinkList {}).await?;
     page.app().web().find_gateways().await;
     let about = match links.is_empty() {
-        true => "There is none. Open a shoot and choose “Send to client”.",
-        false => "Pass a link on once it is ready.",
+        true => "You have no links yet. To create one, open a shoot.",
+        false => "Share a link once it is ready.",
     };
     let body = html! {
         (heading("Client links", about))
@@ -101,7 +101,7 @@ pub fn way_in(page: &Page, is_needed: bool) -> Markup {
         @for offer in &offers {
             section.card.hint { (page.form("/links/gateway", &|form| html! {
                 p {
-                    strong { (offer.name) } " can pass your clients on to this computer. "
+                    strong { (offer.name) } " can forward your clients to this computer. "
                     @if offer.is_secure {
                         "It can then see the photos of a link while it serves them, and nothing else of your library."
                     } @else {
@@ -126,15 +126,15 @@ pub fn terms_fields(form: &Form, page: &Page) -> Markup {
     let times = [("7", "A week"), ("30", "A month"), ("90", "Three months"), ("365", "A year")];
     let from = deliveries::last_sender(page.app().engine()).unwrap_or_default();
     html! {
-        (form.input("Your studio's name", "from").value(from).optional().hint("It stands above the gallery, and is remembered."))
+        (form.input("Your studio's name", "from").value(from).optional().hint("It appears above the gallery, and is saved for next time."))
         (form.input("Message", "message").message(MAX_MESSAGE_CHARS).optional().hint("Optional."))
         (form.select("The link works for", "days", &times, "30"))
-        (form.input("Password", "password").optional().hint("Optional. Tell it in another way than the link."))
+        (form.input("Password", "password").optional().hint("Optional. Send it separately from the link."))
         (form.input("Most downloads", "downloads").kind("number").optional().hint("Optional."))
         @if let Ok(free) = page.app().web().gateway_room() {
             (form.checkbox(html! {
                 "Keep it open while this computer is off"
-                small { "It is left at your gateway, which has room for " (bytes(free)) ". " (GATEWAY_SEES) }
+                small { "It is stored on your gateway, which has room for " (bytes(free)) ". " (GATEWAY_SEES) }
             }, "leave", "yes", false))
         }
         button.button.main { "Make the link" }
@@ -165,7 +165,7 @@ fn made(link: &ClientLinkDoc, page: &Page) -> Markup {
             (way_in(page, link.way.reach != Reach::Anywhere))
             section.card.stack {
                 (way(&link.way))
-                @if link.way.left.is_some() || !link.way.is_ready() { a href=(HERE) { "See how it stands now" } }
+                @if link.way.left.is_some() || !link.way.is_ready() { a href=(HERE) { "See its current state" } }
                 (qr(&link.way.url, "The link as a QR code"))
                 (to_copy(&link.way.url))
             }

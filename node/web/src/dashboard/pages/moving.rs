@@ -27,7 +27,7 @@ const HAND_OVER: &str = "/recover/hand-over";
 pub fn routes() -> Routes {
     let replace = act(|fields| {
         Ok(Task::new(
-            "Taking over the set-up",
+            "Taking over the settings",
             "/",
             Takeover { studio: Some(fields.required("computer")?), ..Takeover::default() },
         ))

@@ -46,13 +46,13 @@ async fn what_happened(page: Page) -> Shown {
     let places: Vec<_> = places::names(&glance.status).into_iter().map(|place| (place, place)).collect();
     let (former, search) = (recovery_plan::form(&page).await?, way_back::search(&page).await?);
     let cases = [
-        ("/recover/history", "A whole folder", "As it was on any earlier day, also after ransomware."),
-        ("/recover/photos", "Everything", "See what survives, and choose what comes first."),
-        ("/trash", "What I deleted in Safelight", "Take it back from the trash."),
-        ("/places", "A drive, computer or place is gone", "Choose it, and say whether it is lost or stolen."),
+        ("/recover/history", "A whole folder", "Restore a folder as it was on any earlier day, for example after ransomware."),
+        ("/recover/photos", "Everything", "Restore your whole library, starting with what you need most."),
+        ("/trash", "What I deleted in Safelight", "Restore it from the trash."),
+        ("/places", "A drive, computer or place is gone", "Report it as lost or stolen."),
     ];
     let body = html! {
-        (heading("What do you need back?", "Keep every card and drive as it is. Nothing here loses a file."))
+        (heading("What do you need back?", "Keep your cards and drives as they are. Restoring never loses a file."))
         (job::running(&page))
         @if former.0.is_empty() { (recovery_plan::silent_studios(&page, &glance.status)) } @else { (former) }
         (search)
@@ -60,14 +60,14 @@ async fn what_happened(page: Page) -> Shown {
         section.card {
             (fold("studio", "If this computer is ever gone", html! {
                 p.soft {
-                    "Open Safelight on a new computer and choose “Recover a library”. You need your 24 words and the address of "
-                    "one computer that is left. The recovery kit has both."
+                    "Open Safelight on a new computer and start a recovery. You need your 24 words and the address of "
+                    "a surviving computer or bucket. The recovery kit has both."
                 }
                 p.soft { (WHAT_MUST_SURVIVE) }
                 a.button href="/settings/phrase" { "Make the recovery kit" }
             }))
-            (page.fold("drill", "Rehearse the loss of a place", &|| page.form("/recover/drill", &|form| html! {
-                p.soft { "A rehearsal really rebuilds photos without one place, and compares them with the originals." }
+            (page.fold("drill", "Test a restore without one place", &|| page.form("/recover/drill", &|form| html! {
+                p.soft { "Safelight rebuilds photos without that place, and checks that they are identical to the originals." }
                 (form.select("Without", "place", &places, ""))
                 (form.checkbox("Every file, not a sample of 100", "all", "yes", false))
                 button.button.main { "Start the rehearsal" }
@@ -97,8 +97,9 @@ async fn what_survives(page: Page) -> Shown {
             p.soft { "What do you need first?" }
             div.row { @for label in ["First", "Second", "Third"] { (form.input(label, "first").of_shoots().optional()) } }
             small {
-                "All other shoots follow, the latest first. Your folders come back as they last were, so your editing program finds its "
-                "photos. What lay in none of them gets a folder for each shoot."
+                "All other shoots follow, newest first. Your folders are restored as they last were, so that \
+                 your editor finds its "
+                "photos. Photos that were in no folder get one folder for each shoot."
              }
             (target(form, None))
             button.button.main[former.0.is_empty()] { "Bring everything back" }
@@ -107,7 +108,7 @@ async fn what_survives(page: Page) -> Shown {
     let body = html! {
         div #survives .parts data-live {
             @match (readable.len(), waiting.len() as u64) {
-                (0, 0) => (answer(Tone::Quiet, "No shoot is known here", "yet", "Turn on the other computers of your library.")),
+                (0, 0) => (answer(Tone::Quiet, "No shoots were found", "yet", "Turn on the other computers of your library.")),
                 (_, 0) => (answer(Tone::Safe, "Every shoot", "can come back", about)),
                 (_, count) => (answer(Tone::Risk, &counted(count, "shoot is", "shoots are"), "out of reach for now", about)),
             }
@@ -116,7 +117,7 @@ async fn what_survives(page: Page) -> Shown {
             (job::running(&page))
             (list("Out of reach", &waiting, |shoot| item(shoot.name(), shoot.doc.reason.as_deref().map(sentence).unwrap_or_default())))
             (list("Not answering", &silent, |one| html! {
-                (item(&one.name, "If it still exists, turn it on. If not, say so: then repairs begin."))
+                (item(&one.name, "If it still exists, turn it on. Otherwise report it as lost, so that repairs can begin."))
                 a.button href={ "/places/computer/" (one.id) } { "It is gone" }
             }))
         }
@@ -124,7 +125,7 @@ async fn what_survives(page: Page) -> Shown {
         (history::taken_over(&page))
         section.card { (page.form("/recover/restore", &content)) (shoots::suggestions(&glance)) }
         section #look .stack data-live {
-            div.row { h2 { "Look through them meanwhile" } a.end.soft href="/shoots" { "All shoots" } }
+            div.row { h2 { "Browse your shoots meanwhile" } a.end.soft href="/shoots" { "All shoots" } }
             (covers)
         }
     };
@@ -138,11 +139,11 @@ async fn cautions(page: &Page) -> Shown {
         @if let Some(files) = deleted {
             section.card.stack.risk {
                 h2 { (counted(files, "deleted file is", "deleted files are")) " not among them" }
-                p.soft { "If a thief was at a studio, choose it in Places and say that it was stolen. That undoes what was deleted there." }
+                p.soft { "If one of your computers was stolen, report it on the Places page. That undoes the thief's deletions." }
                 div.row { a.button.main href="/places" { "See your places" } a.button href="/trash" { "See the trash" } }
             }
         }
-        (list("Noted during the recovery", &notes::recent(page.app().engine()), |note| paragraph(note)))
+        (list("Notes from the recovery", &notes::recent(page.app().engine()), |note| paragraph(note)))
     })
 }
 
@@ -151,10 +152,10 @@ pub fn target(form: &Form, shoot: Option<&str>) -> Markup {
     let below = shoot.map(|name| format!("/{}", Folders::default().name(name))).unwrap_or_default();
     // Not in Pictures, where they would be backed up as new work. In a container `~` is the data folder.
     let usual = if container::is_container() { String::new() } else { format!("~/Restored{below}") };
-    let hint = "On the studio computer. Every file is checked, and nothing there is written over.";
+    let hint = "A folder on the studio computer. Every file is checked, and existing files are not overwritten.";
     html! {
         (picker::folder(form.input("Into the folder", "folder").value(usual).hint(hint)))
-        (form.fold("names", "Other names than on the card", &|| html! {
+        (form.fold("names", "Rename the files", &|| html! {
             (form.input("Naming rule", "naming_rule").optional().hint(settings::NAMING_HINT))
         }))
     }
@@ -201,7 +202,7 @@ pub fn restoring_into(
         html! {
             @if done.files_failed.is_empty() { (answer(Tone::Safe, "Your photos are", "back", about)) } @else {
                 (answer(Tone::Risk, "Some photos are", "still missing", format!("Back so far: {about}")))
-                (failed_files("Turn on what does not answer or make room, then restore again to get these", &done.files_failed))
+                (failed_files("These were not restored. Turn on offline computers or make room, then restore again", &done.files_failed))
             }
             @if let Some(folder) = &done.working_copy { (working::adopt(page, folder)) }
             (history::earlier_versions(&done.earlier_versions))
@@ -214,7 +215,7 @@ pub fn restoring_into(
 fn drill(fields: &Fields) -> Asked {
     let extent = if fields.has("all") { Extent::All } else { Extent::default() };
     let request = Drill { without: fields.required("place")?, extent };
-    Ok(Task::shown(format!("Rehearsing the loss of {}", request.without), "/", request, drilled))
+    Ok(Task::shown(format!("Testing a restore without {}", request.without), "/", request, drilled))
 }
 
 fn drilled(DrillDoc { result: drill, .. }: &DrillDoc, _: &Page) -> Markup {

@@ -97,7 +97,7 @@ async fn found_files(page: &Page, glance: &Glance) -> Shown {
     let ids: BTreeMap<&str, &str> =
         glance.shoots.iter().map(|shoot| (shoot.name(), shoot.doc.id.as_str())).collect();
     Ok(html! {
-        @if found.total == 0 { p.soft { "No photo fits that." } } @else {
+        @if found.total == 0 { p.soft { "No photos match." } } @else {
             h2 { "Photos: " (found.files.len()) " of " (number(found.total)) }
         }
         @for files in found.files.chunk_by(|one, next| one.shoot == next.shoot) {

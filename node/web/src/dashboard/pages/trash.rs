@@ -61,11 +61,11 @@ async fn trash(page: Page) -> Shown {
     let title = if shown.is_empty() { "The trash is empty" } else { "Trash" };
     let time = about(Duration::from_secs(trash.quarantine_seconds));
     let body = html! {
-        (heading(title, format!("What you delete can be taken back for {time}.")))
+        (heading(title, format!("You can restore deleted photos for {time}.")))
         @if trash.braked {
             section.card.stack.risk {
-                h2 { "Much was deleted at once" }
-                p.soft { "This computer erases nothing until you confirm it. Take back first what you did not mean." }
+                h2 { "A lot was deleted at once" }
+                p.soft { "This computer erases nothing until you confirm. First restore anything that you deleted by mistake." }
                 (page.button("I meant to delete all this", "/trash/release", &[]))
             }
         }
@@ -132,7 +132,7 @@ fn line(page: &Page, shoot: &str, deleted: &DeletedDoc, album: Option<&Album>, i
 
 fn take_back(fields: &Fields) -> Asked {
     let request = Undelete { shoot: fields.required("shoot")?, paths: fields.all("file") };
-    Ok(Task::shown(format!("Taking back photos of {}", request.shoot), "/trash", request, taken_back))
+    Ok(Task::shown(format!("Restoring photos of {}", request.shoot), "/trash", request, taken_back))
 }
 
 fn taken_back(back: &UndeletionDoc, _: &Page) -> Markup {

@@ -45,7 +45,7 @@ pub async fn search(page: &Page) -> Shown {
         }))
         @if let Some(words) = &words {
             p.soft {
-                @if hits.is_empty() { "No folder has had a file of that name. " }
+                @if hits.is_empty() { "No folder has had a file with that name. " }
                 a href={ "/shoots?q=" (in_url(words)) } { "Search all photos" } ", or " a href="/trash" { "look in the trash" } "."
             }
         }
@@ -65,7 +65,7 @@ async fn part(page: Page) -> Shown {
     let choice = FolderChoice { folder: Some(query.required("of")?), from: query.text("from"), as_of: None };
     let all = page.ask(FolderHistory { choice }).await?.folders;
     let body = html! {
-        (heading(only.rsplit('/').next().unwrap_or(only), "Choose from when, and where to. What is there now stays in your backup."))
+        (heading(only.rsplit('/').next().unwrap_or(only), "Choose the version and the destination. The current file stays in your backup."))
         @for one in all.iter().take(1) { section.card.stack.narrow { (history::when_and_where(&page, one, only)) } }
     };
     page.show("Get it back", body)

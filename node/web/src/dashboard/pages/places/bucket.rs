@@ -40,7 +40,7 @@ pub fn offer() -> Markup {
     html! {
         div.card.stack {
             h2 { "A storage bucket" }
-            p.soft { "Rented room at Backblaze B2, Wasabi, Cloudflare R2, Hetzner or Amazon S3. It needs no second computer." }
+            p.soft { "Cloud storage at Backblaze B2, Wasabi, Cloudflare R2, Hetzner or Amazon S3. You need no second computer." }
             a.button href="/places/bucket" { "Add a bucket" }
         }
     }
@@ -57,7 +57,7 @@ fn choices(form: &Form, bucket: &BucketDoc) -> Markup {
     );
     let whole = item(
         "Keep a whole copy there",
-        "Then the bucket alone brings everything back, however many places you have. It takes as much room as your photos.",
+        "The bucket alone can then restore everything. It needs as much space as your photos.",
     );
     html! { (form.checkbox(lock, "lock", &seconds.to_string(), bucket.lock_seconds > 0)) (form.checkbox(whole, "whole", "yes", bucket.whole)) }
 }
@@ -66,14 +66,14 @@ async fn new(page: Page) -> Shown {
     let fields = |form: &Form| {
         html! {
             (bucket_access(form, &Fields::default(), false))
-            div.row { (form.input("Place", "place").value("cloud")) (form.input("The most to store, such as 2TB", "capacity")) }
-            @if page.is_vault() { (form.input("Invite", "invite").hint("On a studio, choose “Add a place” and “Invite a friend”.")) }
+            div.row { (form.input("Place", "place").value("cloud")) (form.input("Storage limit, such as 2TB", "capacity")) }
+            @if page.is_vault() { (form.input("Invite", "invite").hint("Create an invite for a friend on the studio's Places page.")) }
             (choices(form, &BucketDoc::default()))
             (form.fold("more", "Name and region", &|| html! { div.row { (form.input("Name", "name").optional()) (form.input("Region", "region").optional()) } }))
-            button.button.main { "Try it and add it" }
+            button.button.main { "Test and add the bucket" }
         }
     };
-    let about = "At the provider, create a private bucket and keys for it. The provider keeps sealed pieces and cannot see your photos.";
+    let about = "At your provider, create a private bucket and keys for it. Your photos are encrypted, so the provider cannot see them.";
     page.show("Add a bucket", html! { (heading("Add a bucket", about)) section.card.narrow { (page.form("/places/bucket", &fields)) } })
 }
 
@@ -103,7 +103,7 @@ fn add(fields: &Fields) -> Asked {
     Ok(Task::shown("Adding a bucket", "/places", request, |done: &BucketsDoc, page| {
         html! {
             @for bucket in &done.buckets {
-                (answer(Tone::Safe, &bucket.name, "is a place now", format!("Photos are copied there while this computer is on. {}", bucket.about_lock())))
+                (answer(Tone::Safe, &bucket.name, "was added as an off-site place", format!("Photos are copied there while this computer is on. {}", bucket.about_lock())))
             }
             section.card.stack.hint {
                 p { "After a fire you need the bucket's address and keys. Keep them with your 24 words, away from this computer." }
@@ -131,16 +131,16 @@ async fn one(page: Page, Path(id): Path<String>) -> Shown {
                 h2 { "Change it" }
                 (form.hidden("bucket", &bucket.node))
                 (choices(form, bucket))
-                div.row { (form.input("The most to store, such as 2TB", "capacity").optional()) (form.input("Checked each month, such as 1%", "checks").optional()) }
+                div.row { (form.input("Storage limit, such as 2TB", "capacity").optional()) (form.input("Checked each month, such as 1%", "checks").optional()) }
                 (form.fold("keys", "New keys", &|| bucket_keys(form, true)))
                 button.button.main { "Save" }
             })) }
         }
         @if page.may_decide() {
             section.cards {
-                @if !bucket.tended_here { (case("/places/bucket".into(), "Look after it from here", "Give this computer its address and keys. Nothing is uploaded again.")) }
+                @if !bucket.tended_here { (case("/places/bucket".into(), "Manage it from this computer", "Give this computer its address and keys. Nothing is uploaded again.")) }
                 (retire(&query))
-                (case(format!("/places/stolen?{query}"), "Remove it", "It counts no longer, and its keys are forgotten. Nothing in it is deleted."))
+                (case(format!("/places/stolen?{query}"), "Remove it", "Safelight stops using it and forgets its keys. Nothing in it is deleted."))
             }
         }
     };

@@ -40,9 +40,9 @@ async fn guests(page: Page) -> Shown {
         div #guests .stack data-live { @for guest in &guests { (card(&page, guest)) } }
         section.card.narrow { (page.form(HERE, &|form| html! {
             h2 { "Give somebody room" }
-            (form.input("Their code", "code").hint("They get it under “Add a place” and “Invite a friend”."))
+            (form.input("Their code", "code").hint("They create an invite for a friend on their Places page."))
             div.row { (form.input("Their name", "guest")) (form.input("Your name, as they will see it", "name")) }
-            (picker::folder(form.input("A folder for their backup", "folder").hint("Safelight fills it up to the limit, and touches nothing else.")))
+            (picker::folder(form.input("A folder for their backup", "folder").hint("Safelight fills it up to the limit, and changes nothing else.")))
             (drive_options(form, &Fields::default()))
             button.button.main { "Keep their backup" }
         })) }
@@ -65,7 +65,7 @@ fn card(page: &Page, guest: &GuestDoc) -> Markup {
             }))
             div.row {
                 @if guest.is_leaving { (button("Keep it after all", "keep")) } @else { (button("Give notice", "notice")) }
-                @if guest.held_bytes > 0 { (button("They meant it: release", "release")) }
+                @if guest.held_bytes > 0 { (button("They meant it, so erase", "release")) }
                 @if guest.may_go { (button("Remove it", "remove")) }
             }
         }

@@ -41,7 +41,7 @@ async fn add(mut page: Page) -> Shown {
         (None, Some(invite)) => match facts::joined_with(page.app().engine(), &invite.code).await? {
             None => steps(&page, invite),
             Some(place) => html! {
-                (answer(Tone::Safe, &place, "has joined", "Photos are copied there by themselves, while both computers are on."))
+                (answer(Tone::Safe, &place, "has joined", "Photos are copied there automatically while both computers are on."))
                 a.button.main href="/" { "See the overview" }
             },
         },
@@ -51,17 +51,17 @@ async fn add(mut page: Page) -> Shown {
 
 fn choice(page: &Page) -> Markup {
     html! {
-        (heading("Add a place", "A friend's NAS, a computer at home, a cloud server or a storage bucket: any will do."))
+        (heading("Add a place", "An off-site place protects your photos from fire and theft."))
         section.cards {
             div.card { (page.form("/places/add", &|_| html! {
                 h2 { "A friend's computer, a NAS or a server" }
-                p.soft { "It keeps sealed pieces and cannot see your photos. The right choice for friends and the cloud." }
+                p.soft { "It stores encrypted data and cannot see your photos. Use this for friends and cloud servers." }
                 button.button.main { "Invite a friend" }
             })) }
             (super::bucket::offer())
             div.card { (page.form("/places/add", &|form| html! {
                 h2 { "Another studio" }
-                p.soft { "It can see and restore every photo. Only for computers of your own." }
+                p.soft { "It can see and restore every photo. Use this only for your own computers." }
                 (form.phrase(""))
                 button.button { "Invite a studio" }
             })) }
@@ -80,14 +80,14 @@ fn make(fields: &Fields) -> Asked {
 fn steps(page: &Page, invite: &InviteDoc) -> Markup {
     let code = invite.short_code.as_ref().map_or_else(|| invite.code.clone(), |code| code.to_uppercase());
     html! {
-        (answer(Tone::Busy, "Waiting for", "the other computer", "Open Safelight there, choose “Join a library”, and give it this code. With a library of their own, they choose “Room for others” under Places."))
+        (answer(Tone::Busy, "Waiting for", "the other computer", "Open Safelight there, and join your library with this code. If they have their own library, they enter the code on their Places page."))
         section.card.stack.narrow {
             (qr(&code, "The invite as a QR code"))
             (to_copy(&code))
-            small { "It lets in one computer, within 24 hours. Keep this computer on until then." }
+            small { "The code adds one computer, and works for 24 hours. Keep this computer on until it has joined." }
             @if invite.only_near {
                 (page.fold("call", "If the other computer is outside this home or office", &|| page.form("/places/call", &|form| html! {
-                    p.soft { "From outside, nothing gets through to this one. A cloud server can be called while it tries to join." }
+                    p.soft { "Your router blocks incoming connections, so your friend cannot reach this computer. If the other computer has a public address, you can connect to it while it is joining." }
                     (form.input("Its address", "address"))
                     button.button { "Call it" }
                 })))
@@ -111,7 +111,7 @@ fn question(page: &Page, newcomer: &NewcomerDoc) -> Markup {
 fn let_in(fields: &Fields) -> Asked {
     let (invite, newcomer, same) =
         (fields.exact("invite").into(), fields.exact("newcomer").into(), fields.has("digits"));
-    let title = if same { "Letting a studio in" } else { "Refusing a studio" };
+    let title = if same { "Approving a studio" } else { "Refusing a studio" };
     let request = InviteAnswer { invite, newcomer, same, short_code: fields.text("digits") };
     Ok(Task::new(title, "/places", request))
 }

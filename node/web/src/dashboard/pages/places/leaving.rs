@@ -53,7 +53,7 @@ async fn plan(page: Page) -> Shown {
         html! {
             @if let Some(drive) = drive { div.card { (room(drive, html! { small { (about_drive(drive)) } })) } }
             (form.hidden(field, query.exact(field))) (form.hidden("retire", query.exact("retire")))
-            @if query.has("retire") { p.soft { "Leave it on until Places lists it as no longer needed." } }
+            @if query.has("retire") { p.soft { "Leave it on until the Places page shows that it is no longer needed." } }
             div.row { button.button.risk { (label) } a.button href="/places" { "Cancel" } }
         }
     };
@@ -116,7 +116,7 @@ async fn stolen(page: Page) -> Shown {
         html! {
             (form.hidden("computer", &node))
             @for name in removal.let_in.iter().chain(&removal.back) {
-                (form.checkbox(format!("I do not know {name}. Shut it out, too"), "stranger", name, false))
+                (form.checkbox(format!("I do not know {name}. Remove it too"), "stranger", name, false))
             }
             @if removal.undeleted > 0 { (form.checkbox("I deleted photos there myself. Keep them deleted", "deleted", "yes", false)) }
             @if removal.needs_phrase { (form.phrase("")) }
@@ -145,9 +145,9 @@ fn consequences(title: &str, removal: &RemovalDoc) -> Markup {
         @if let Some(warning) = removal.warning() { section.card.risk { p { (warning) } } }
         (list("Whoever has it can still", &removal.can, line))
         (list("It can no longer", &removal.cannot, line))
-        (list("It had set these rules, and they stand", &removal.rules, rule))
-        (list("These weaker rules end with it. If they were yours, set them again", &removal.rules_undone, rule))
-        (list("It had declared these lost, and that stands", &removal.had_lost, |name| html! { p { (name) } }))
+        (list("It had set these rules, which still apply", &removal.rules, rule))
+        (list("These weaker rules are cancelled. If they were yours, set them again", &removal.rules_undone, rule))
+        (list("It had reported these as lost, which still applies", &removal.had_lost, |name| html! { p { (name) } }))
     }
 }
 

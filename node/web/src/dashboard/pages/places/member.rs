@@ -36,12 +36,12 @@ pub(super) fn case(path: String, title: &str, about: &str) -> Markup {
 }
 
 pub(super) fn retire(query: &str) -> Markup {
-    let about = "Its pieces move elsewhere first. You see the plan before anything happens.";
+    let about = "Its backup moves elsewhere first. You see the plan before anything happens.";
     case(format!("/places/plan?retire=yes&{query}"), "Stop using it", about)
 }
 
 fn lose(query: &str) -> Markup {
-    let about = "Broken or burnt. What it kept is rebuilt from the others.";
+    let about = "If it is broken or destroyed, its backup is rebuilt from your other drives.";
     case(format!("/places/plan?{query}"), "Report it lost", about)
 }
 
@@ -58,7 +58,7 @@ async fn computer(page: Page, Path(id): Path<String>) -> Shown {
         @if page.may_decide() {
             @if let Some(place) = stands_at {
                 section.card.stack.hint {
-                    p { "It is being filled at " (place) ", and counts as standing there until it has moved." }
+                    p { "It is being filled at " (place) ", and counts as being there until it has moved." }
                     (page.button("It has moved to its place", "/places/moved", &[("computer", &id)]))
                 }
             } @else if !also_at.is_empty() {

@@ -185,7 +185,7 @@ async fn places(page: Page) -> Shown {
     let body = html! {
         section.verdict {
             h1 { "Places" }
-            p { "A place is all that one fire or one burglar could take." }
+            p { "A place is one building: a single fire or theft could take everything in it." }
             div.row {
                 @if page.may_decide() { a.button.main href="/places/add" { "Add a place" } }
                 @else if page.is_owner() { a.button href="/places/bucket" { "Add a bucket" } }
@@ -244,9 +244,9 @@ fn tools(page: &Page, status: &StatusDoc, offered: Markup) -> Markup {
     html! {
         section.card {
             (page.fold("drive", "Add a drive to this computer", &|| html! { (offered) (page.form("/places/drives", &|form| html! {
-                (picker::folder(form.input("A folder on it", "folder").hint("For a drive that is not listed, or to set a limit. Safelight fills this folder and touches nothing else.")))
+                (picker::folder(form.input("A folder on it", "folder").hint("Use this for a drive that is not listed, or to set a limit. Safelight changes nothing outside this folder.")))
                 (drive_options(form, &Fields::default()))
-                @if places.len() > 1 { (form.select("Fill it, to be carried to", "carried_to", &places, "")) }
+                @if places.len() > 1 { (form.select("Fill it to carry to", "carried_to", &places, "")) }
                 div.row {
                     button.button.main { "Add the drive" }
                     @if page.may_decide() { button.button name="plan" value="yes" { "What would it change?" } }
@@ -289,7 +289,7 @@ fn verified(done: &VerifyDoc, _: &Page) -> Markup {
 
 fn diagnosed(done: &DoctorDoc, page: &Page) -> Markup {
     html! {
-        (heading("Connections", "The most important comes first."))
+        (heading("Connections", "The most important findings come first."))
         (list("Findings", &done.findings, |finding| html! {
             div.stack { (paragraph(&finding.text)) @if let Some(next) = &finding.next { (advised(next, page.may_decide(), false)) } }
             (badge(match finding.severity {

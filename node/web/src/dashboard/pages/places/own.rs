@@ -26,15 +26,15 @@ pub fn vault(page: &Page, status: &StatusDoc) -> Markup {
     html! {
         section #address .card.stack data-live {
             h2 { "If the studio is ever gone" }
-            p.soft { "Leave this computer on, and tell the photographer its address. “Recover a library” asks for it, and for their 24 words." }
+            p.soft { "Leave this computer on, and give the photographer its address. A recovery needs that address and their 24 words." }
             @for (address, is_near) in &addresses { p { strong translate="no" { (address) } @if *is_near { " " small { (ONLY_LOCAL) } } } }
             @if addresses.iter().all(|(_, is_near)| *is_near) {
-                p.soft { "No address is known that works from elsewhere. The new computer can be brought here, or use the address of another place." }
+                p.soft { "This computer has no address that works from elsewhere. The photographer can bring the new computer here, or use the address of another place." }
             }
         }
         @if page.is_owner() {
             section.card.stack {
-                h2 { "The room that you give" }
+                h2 { "The space that you share" }
                 @for drive in drives_in_use(status).filter(|drive| drive.node == me && drive.bucket.is_none()) {
                     (room(drive, html! {})) (limit(page, drive))
                 }
@@ -42,7 +42,7 @@ pub fn vault(page: &Page, status: &StatusDoc) -> Markup {
                     Some(node) if node.state == NodeState::Retired => { p { "The photos no longer need this computer. You can switch it off." } }
                     Some(node) if node.leaving => { p { "The photos are moving elsewhere. Please leave this computer on until then, or for 30 days." } }
                     _ => (page.fold("notice", "Stop hosting", &|| html! {
-                        p.soft { "The photographer is told, and has 30 days to find another place. Nothing is deleted now." }
+                        p.soft { "The photographer is notified, and has 30 days to find another place. Nothing is deleted now." }
                         (page.button("Give notice", "/places/plan", &[("computer", &me), ("retire", "yes")]))
                     })),
                 }
@@ -59,7 +59,7 @@ pub fn limit(page: &Page, drive: &VolumeDoc) -> Markup {
             (page.form(LIMIT, &|form| html! {
                 (form.hidden("folder", path))
                 div.row { (form.input("New limit", "capacity")) button.button { "Change the limit" } }
-                small { "Such as 2TB. A lower limit removes nothing that is there already." }
+                small { "Such as 2TB. Lowering the limit does not delete anything." }
             }))
         }
     }
@@ -79,12 +79,12 @@ pub async fn offered(page: &Page, status: &StatusDoc) -> Markup {
     let found = choices::offered(&in_use).await;
     html! {
         div #offered data-live {
-            @if found.is_empty() { p.soft { "No other drive is plugged in. Plug one in, and it shows here." } }
+            @if found.is_empty() { p.soft { "No other drive is plugged in. When you plug one in, it appears here." } }
             ul.list {
                 @for drive in found {
                     @let folder = drive.folder.display().to_string();
                     li {
-                        (item(drive.name(), format!("{} free. Safelight fills only {folder}.", bytes(drive.space.free))))
+                        (item(drive.name(), format!("{} free. Safelight uses only {folder}.", bytes(drive.space.free))))
                         (page.button(&format!("Add {}", drive.name()), "/places/drives", &[("folder", &folder)]))
                     }
                 }

@@ -24,11 +24,11 @@ pub fn routes() -> Routes {
 fn moved(fields: &Fields) -> Asked {
     let answers = [("travels", NotMoved::Travels), ("not-yet", NotMoved::NotYet), ("vpn", NotMoved::Vpn)];
     let instead = answers.into_iter().find_map(|(field, answer)| fields.has(field).then_some(answer));
-    Ok(Task::new("Noting where it is", "/places", Moved { node: fields.required("computer")?, instead }))
+    Ok(Task::new("Saving its location", "/places", Moved { node: fields.required("computer")?, instead }))
 }
 
 fn keep(fields: &Fields) -> Asked {
-    Ok(Task::new("Noting that it stays", "/places", VolumeKeep { volume: by_id(fields.required("drive")?) }))
+    Ok(Task::new("Saving your answer", "/places", VolumeKeep { volume: by_id(fields.required("drive")?) }))
 }
 
 pub fn cards(page: &Page, questions: &Questions) -> Markup {
@@ -80,7 +80,7 @@ fn place(page: &Page, question: &PlaceQuestion) -> Markup {
             div.row {
                 (answer("Yes, it is used at both", visitor, "travels"))
                 @if let Some(other) = or_visitor { (answer(&format!("No, {} is", other.name), other, "travels")) }
-                (answer("No, that is over", visitor, "arrived"))
+                (answer("No, not any more", visitor, "arrived"))
                 (answer(&format!("{} will be moved to its place", newer.name), newer, "not-yet"))
                 (answer("The network is a VPN", visitor, "vpn"))
             }

@@ -65,7 +65,7 @@ fn devices(page: &Page, web: &WebDoc) -> Markup {
         page.button(label, "/settings", &[("subject", "access"), ("key", "web.listen"), ("value", value)])
     };
     let Some(address) = &web.network else {
-        return html! { p.soft { "Only this computer reaches these pages." } (switch("Let other devices in", "0.0.0.0:3212")) };
+        return html! { p.soft { "These pages open only on this computer." } (switch("Let other devices in", "0.0.0.0:3212")) };
     };
     html! {
         @if let Some(install) = web.certificate_page.as_ref().filter(|_| !web.public_certificate) {
@@ -87,8 +87,10 @@ fn beyond(page: &Page, config: &ConfigDoc, web: &WebDoc) -> Markup {
     html! {
         (fold("clients", "Reach clients anywhere", html! {
             p.soft {
-                "A computer of yours with a public address passes clients on to the studio, as its gateway. A cloud server that "
-                "was set up with Safelight's cloud-init file offers itself on this page. For another one, open this page there."
+                "A gateway is a computer of yours with a public address that forwards clients to the studio. A \
+                 cloud server that "
+                "was set up with Safelight's cloud-init file appears here automatically. For any other server, \
+                 open this page there."
             }
             @if let Some(address) = &web.gateway {
                 p { "Links lead through " (address) "." }
@@ -100,7 +102,7 @@ fn beyond(page: &Page, config: &ConfigDoc, web: &WebDoc) -> Markup {
         (page.fold("gateway", "Make this computer a gateway", &|| html! {
             (setting("gateway.listen", "Where it listens"))
             (setting("web.acme", "Get its certificate"))
-            (setting("gateway.room", "Room for deliveries left here"))
+            (setting("gateway.room", "Space for deliveries stored here"))
         }))
         (page.fold("name", "A domain or a reverse proxy", &|| html! {
             (setting("web.name", "Domain name"))

@@ -34,10 +34,10 @@ pub fn routes() -> Routes {
 pub fn lack(page: &Page) -> Option<&'static str> {
     let ways = page.app().notifier().ways();
     if ways.is_empty() {
-        return Some("No alerts are set on this computer, so it tells nobody when photos are at risk.");
+        return Some("No alerts are set up on this computer, so you will not hear when photos are at risk.");
     }
     let only_pings =
-        "Only a service that notices silence is set. This computer sends no alerts that say what is wrong.";
+        "Only a monitoring service is set up. This computer sends no alerts that say what is wrong.";
     (!ways.iter().any(|way| way.how.carries_messages())).then_some(only_pings)
 }
 
@@ -72,7 +72,7 @@ async fn alerts(page: Page) -> Shown {
             (way("desktop", "On this computer's screen", &|_| html! {}))
             (way("ntfy", "On your phone, with the app ntfy", &|form| html! {
                 (form.input("Server", "server").value("https://ntfy.sh"))
-                (form.input("Topic", "secret").hint("Long and hard to guess: whoever knows it can read along."))
+                (form.input("Topic", "secret").hint("Make it long and hard to guess. Anybody who knows it can read your alerts."))
                 (form.input("Token, if the server asks for one", "token").kind("password").optional())
             }))
             (way("mail", "By e-mail", &|form| html! {
@@ -80,8 +80,8 @@ async fn alerts(page: Page) -> Shown {
                 div.row { (form.input("Mail server", "server")) (form.input("Port", "port").kind("number").value(587)) }
                 div.row { (form.input("User name", "user")) (form.input("Password", "secret").kind("password")) }
             }))
-            (way("ping", "By a service that notices silence", &|form| html! {
-                (form.input("Its address", "secret").kind("url").hint("It is called while all is safe, and raises the alarm when that stops."))
+            (way("ping", "Get an email if Safelight stops", &|form| html! {
+                (form.input("Its address", "secret").kind("url").hint("Safelight contacts a monitoring service while all is safe. The service alerts you when that stops."))
                 (form.input("Minutes between calls", "minutes").kind("number").value(60))
             }))
             (way("webhook", "To a program of your own", &|form| html! {
@@ -94,7 +94,7 @@ async fn alerts(page: Page) -> Shown {
 
 fn own_certificate(form: &Form, kind: &str) -> Markup {
     let hint =
-        "Paste the text that begins with BEGIN CERTIFICATE. Only a server that signed it itself needs this.";
+        "Paste the text that begins with BEGIN CERTIFICATE. This is needed only for a self-signed certificate.";
     form.fold(
         &format!("{kind}-certificate"),
         "The server is my own",

@@ -41,7 +41,7 @@ async fn folders(page: Page) -> Shown {
     // It is refused while there is no working folder.
     let state = page.ask(Working::default()).await.ok();
     let body = html! {
-        (heading("Folders, cards and phones", "What arrives in these ways is added without a question."))
+        (heading("Folders, cards and phones", "Photos that arrive in these ways are added automatically."))
         section.card.stack { (phones(&page, &landings)) }
         section.card.stack { (watched(&page, &watches)) }
         section.card.stack { (working(&page, &rules, state.as_ref())) }
@@ -92,7 +92,7 @@ fn watched(page: &Page, all: &WatchDoc) -> Markup {
     let action = "/settings/folders/watch";
     let (state, label, on) = match all.cards {
         Some(_) => ("Added as soon as they are plugged in", "Ask me first", ""),
-        None => ("Added when you say so", "Add cards by themselves", "yes"),
+        None => ("Added only when you ask", "Add cards automatically", "yes"),
     };
     html! {
         h2 { "On this computer" }
@@ -153,7 +153,7 @@ fn working(page: &Page, rules: &Rules, state: Option<&WorkingDoc>) -> Markup {
         (page.fold("naming", "How files are named there", &|| page.form("/settings/folders/naming", &|form| html! {
             @for (camera, template) in &rules.cameras { (item(camera, template.to_string())) }
             (form.input("Naming rule", "naming_rule").value(&rules.template).optional()
-                .hint(&format!("In braces: {TOKENS}. Empty brings back the usual rule.")))
+                .hint(&format!("Placeholders go in braces: {TOKENS}. Leave it empty for the default rule.")))
             small { (rules.template.explained()) }
             (form.input("For this camera alone", "camera").optional())
             button.button.main { "Save the naming rule" }

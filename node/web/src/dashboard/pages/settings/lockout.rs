@@ -29,16 +29,16 @@ async fn ask(page: Page) -> Shown {
     let title = "End all links and sign-ins?";
     let confirm = |_: &Form| {
         html! {
-            p { "Each studio knows the client links and sign-ins of all your studios, and so does whoever steals one." }
+            p { "Every studio knows all of your client links and sign-ins, so a thief who takes one knows them too." }
             p {
                 "This ends them on every studio. Clients need new links, everybody signs in again, and phones need a new "
                 "certificate. Afterwards, change the passwords of people and alerts."
             }
-            p { "Report the computer stolen in " a href="/places" { "Places" } " first, or it can learn the new links, too." }
+            p { "Report the computer stolen in " a href="/places" { "Places" } " first, or it can learn the new links too." }
             div.row { button.button.risk { "End them all" } a.button href=(BACK) { "Cancel" } }
         }
     };
-    let about = "This cannot be undone. Your photos are not touched.";
+    let about = "This cannot be undone. Your photos are not affected.";
     page.show(title, html! { (heading(title, about)) section.card.narrow { (page.form(HERE, &confirm)) } })
 }
 
@@ -48,7 +48,7 @@ fn lock_out(_: &Fields) -> Asked {
         html! {
             (heading("Links and sign-ins have ended here", html! {
                 "Ended " (counted(done.links, "client link", "client links")) " and signed out "
-                (counted(done.sessions, "browser", "browsers")) ". Your photos are not touched."
+                (counted(done.sessions, "browser", "browsers")) ". Your photos are not affected."
             }))
             (list("Left for you", &done.to_do, |advice| paragraph(advice)))
         }

@@ -38,10 +38,10 @@ pub const NAMING_HINT: &str = "Such as {date:%Y-%m-%d} {shoot}/{stem}{ext}";
 
 /// Address, title, what it is about, and whether a vault has it.
 const SUBJECTS: [(&str, &str, &str, bool); 7] = [
-    ("access", "People and devices", "Who may sign in, and the way in for phones and clients.", true),
-    ("folders", "Folders, cards and phones", "What is added by itself, and where you edit.", false),
-    ("alerts", "Alerts", "How you hear when something needs you.", true),
-    ("rule", "Protection", "How many drives and places may be lost.", false),
+    ("access", "People and devices", "Who can sign in, and access for phones and clients.", true),
+    ("folders", "Folders, cards and phones", "What is added automatically, and where you edit.", false),
+    ("alerts", "Alerts", "How Safelight tells you about problems.", true),
+    ("rule", "Protection", "How many drives and places your backup can survive losing.", false),
     ("room", "Make room", "Take finished jobs off this computer, and keep fewer old versions.", false),
     ("phrase", "Recovery phrase", "Check your 24 words, and print the recovery kit.", false),
     ("all", "All settings", "Speed limits, hours, and how often things are checked.", true),
@@ -72,7 +72,7 @@ async fn subjects(page: Page) -> Shown {
                 @if on_vaults || !page.is_vault() { a.card.stack href={ "/settings/" (path) } { h2 { (title) } small { (about) } } }
             }
         }
-        small { "For whoever helps you: " a href="/settings/support" { "a report" } " without names of shoots or photos." }
+        small { "For technical support: " a href="/settings/support" { "a report" } " without names of shoots or photos." }
     };
     page.show("Settings", body)
 }
@@ -100,7 +100,7 @@ async fn all(page: Page) -> Shown {
         }
     };
     let body = html! {
-        (heading("All settings", "They hold for this computer, and work at once."))
+        (heading("All settings", "These apply to this computer, and take effect at once."))
         (cards(true))
         (page.fold("more", "Settings that few people need", &|| cards(false)))
     };
@@ -145,9 +145,9 @@ async fn rule(page: Page) -> Shown {
     let now = page.ask(RuleShow { shoot: None }).await?;
     let rule = Rule { spend: now.spend_percent, ..now.rule.parse().unwrap_or_default() };
     let about = html! {
-        "A shoot is safe when it is kept by this rule: " (now.rule) ". "
+        "A shoot is safe when its backup meets this rule: " (now.rule) ". "
         @if let Some(chance) = now.yearly_loss {
-            "Where it is met, the chance that failing drives and places take a shoot within a year is " (odds(chance)) ". "
+            "With this rule met, the yearly chance of losing a shoot to failed drives and places is " (odds(chance)) ". "
             "Software faults, ransomware and a lost phrase are not counted. "
         }
         @if let Some(advice) = &now.advice { (sentence(advice)) }
@@ -168,10 +168,10 @@ pub fn rule_form(page: &Page, rule: &Rule, shoot: &str) -> Markup {
         html! {
             (form.hidden("shoot", shoot))
             (choice(form, "Drives that may fail at once", "copies", 1, rule.whole().copies))
-            (choice(form, "Kinds of drives that may fail", "media", 1, rule.media))
+            (choice(form, "Types of storage that may fail", "media", 1, rule.media))
             (choice(form, "Places that may be lost", "offsite", 0, rule.offsite))
-            (form.input("Most room to use, in percent of the photos", "room").kind("number").value(&spend).optional()
-                .hint("Empty uses as little as the rule allows."))
+            (form.input("Maximum storage, in percent of your photos' size", "room").kind("number").value(&spend).optional()
+                .hint("Leave it empty to use as little as possible."))
             (form.checkbox("Keep whole copies, not only pieces", "full", " full", rule.full))
             (form.checkbox("Count the originals in my protected folders as one copy", "originals", " originals", rule.originals))
             button.button.main { "Save the rule" }
@@ -187,7 +187,7 @@ fn set_rule(fields: &Fields) -> Asked {
     let (rule, spend_percent) =
         (text.parse().map_err(|error| wrong("rule", error))?, fields.optional("room")?);
     if spend_percent.is_some_and(|percent| !(100..=1200).contains(&percent)) {
-        return Err(wrong("room", "it is between 100 and 1200 percent"));
+        return Err(wrong("room", "it must be between 100 and 1200 percent"));
     }
     Ok(Task::new("Changing the rule", "/", RuleSet { rule, spend_percent, shoot: fields.text("shoot") }))
 }

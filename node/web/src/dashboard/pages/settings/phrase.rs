@@ -39,7 +39,7 @@ async fn phrase(page: Page) -> Shown {
                 button.button.main { "Check the words" }
             })) }
             div #kit .card { (page.form("/settings/kit", &|form| html! {
-                h2 { "One page for the drawer" } (form.phrase("")) button.button { "Make the recovery kit" }
+                h2 { "A page to print and keep" } (form.phrase("")) button.button { "Make the recovery kit" }
             })) }
         }
     };
@@ -64,13 +64,13 @@ async fn kit(page: Page, fields: Fields) -> Shown {
         })))
         section.stack {
             h2 { "If the studio is gone" }
-            p { "Install Safelight on a new computer, open it and choose “Recover a library”. Give it the words and one of the addresses." }
+            p { "Install Safelight on a new computer, open it and start a recovery. Enter your 24 words and one of the addresses." }
             p { (WHAT_MUST_SURVIVE) }
             @if !status.buckets.is_empty() {
-                p { "A bucket's address and keys are a way in, too. Write down keys that may read, or how you sign in at the provider. After a theft, first delete the old keys there." }
+                p { "You can also recover from a bucket, with its address and keys. Write down keys with read access, or how you sign in at the provider. After a theft, first delete the old keys there." }
             }
             h2 { "If no computer runs any more, but drives are left" }
-            p { "Plug them into any computer with Safelight and no library, and choose “Rescue photos from drives”." }
+            p { "Plug them into a computer with a new installation of Safelight. Its first page offers to rescue the photos." }
         }
         (fold("commands", "Details", html! {
             @for block in BUCKET_INSTRUCTIONS.into_iter().filter(|_| !status.buckets.is_empty()).chain(INSTRUCTIONS) { @match block {

@@ -100,7 +100,7 @@ fn asking(title: &'static str, forms: fn(&Page, &Choice) -> Markup) -> MethodRou
             let fields = match page.dashboard.retries.find(&page.visitor, &page.query) {
                 Some(retry) => retry.sent.fields.without_secrets(),
                 None if page.query.has(RETRY) => {
-                    return Err(wrong("choice", "it is no longer known. Choose again"));
+                    return Err(wrong("choice", "the selection has expired. Select the photos again"));
                 }
                 None => fields,
             };
@@ -162,10 +162,10 @@ fn change_forms(page: &Page, choice: &Choice) -> Markup {
                 a.button href={ (choice.shoot.url()) "/files.csv" } { "Download the list of files" }
             }))
         } @else {
-            (page.fold("split", "Move to another shoot, new or known", &|| moving("split", &other, "Move")))
+            (page.fold("split", "Move to a new or existing shoot", &|| moving("split", &other, "Move")))
         }
         (page.fold("delete", "Delete", &|| choice.form(page, "delete", &|form| html! {
-            p.soft { "This deletes at every place. The trash says how long you can take it back." }
+            p.soft { "This deletes the photos at every place. You can restore them from the trash for a limited time." }
             (form.checkbox(html! { "Also remove the copies in this computer's folders" }, "with_copies", "yes", false))
             button.button.risk { "Move to the trash" }
         })))

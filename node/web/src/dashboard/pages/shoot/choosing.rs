@@ -97,7 +97,7 @@ pub(super) fn form(page: &Page, shoot: &Opened, groups: &[Group<'_>], search: &S
             div.row.search role="search" { (search.fields(form)) }
             @if pick.is_outdated { p.card.hint { "Photos were added to this shoot or removed from it. Please choose again." } }
             div.row {
-                @if found.is_empty() { p.soft { "No photo fits that." } } @else {
+                @if found.is_empty() { p.soft { "No photos match." } } @else {
                     button.button name="select" value="all" { "Select all " (number(found.len() as u64)) }
                 }
                 button.button name="select" value="none" { "Select none" }

@@ -187,7 +187,7 @@ fn looking(page: &Page, shoot: &Opened, groups: &[Group<'_>], search: &Search) -
         form.row.search role="search" action=(shoot.url()) { (search.fields(&Form::default())) }
         @if search.culled { p { "You removed these from your folders. " a href=(shoot.url()) { "Show the shoot as it is now" } } }
         @else if culled > 0 { p.soft { a href="?culled=yes" { "Show " (counted(culled, "culled photo", "culled photos")) } } }
-        @if found.is_empty() { p.soft { "No photo fits that." } } @else if !search.is_empty() {
+        @if found.is_empty() { p.soft { "No photos match." } } @else if !search.is_empty() {
             div.row {
                 p { "Found " (number(found.len() as u64)) " of " (counted(groups.len() as u64, "photo", "photos")) "." }
                 @if page.is_owner() { (send_results(&shoot.id, search)) }

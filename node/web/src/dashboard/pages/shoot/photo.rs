@@ -69,7 +69,7 @@ fn navigation(page: &Page, shoot: &Opened, groups: &[Group<'_>], group: &Group<'
         pick.chosen.extend((!was_chosen).then_some(group.at));
         (
             url(shoot, group, &search.query(&pick.query())),
-            if was_chosen { "Remove from the choice" } else { "Add to the choice" },
+            if was_chosen { "Remove from the selection" } else { "Add to the selection" },
         )
     });
     let sheet_query = format!("{query}&page={}", at / PHOTOS_ON_A_PAGE + 1);

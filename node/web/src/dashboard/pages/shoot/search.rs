@@ -83,10 +83,10 @@ impl Search {
     pub fn stars_field(&self, form: &Form) -> Markup {
         let options = [
             ("", "Any"),
-            ("1", "1 star and more"),
-            ("2", "2 stars and more"),
-            ("3", "3 stars and more"),
-            ("4", "4 stars and more"),
+            ("1", "1 star or more"),
+            ("2", "2 stars or more"),
+            ("3", "3 stars or more"),
+            ("4", "4 stars or more"),
             ("5", "5 stars"),
         ];
         form.select("Stars", "stars", &options, &self.stars.to_string())

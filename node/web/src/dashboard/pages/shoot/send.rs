@@ -183,7 +183,7 @@ pub(super) fn send(choice @ Choice { fields, shoot, .. }: &Choice) -> Asked {
     if fields.has("named") && !fields.exact("named").contains(&fingerprint(&files)) {
         return Err(wrong(
             "choice",
-            "its files have changed since the form named them. Look at them again; no link was made",
+            "its files have changed since you opened the form. Review them again; no link was created",
         ));
     }
     let files = files.iter().map(|file| file.name.clone()).collect();
