@@ -2,12 +2,29 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use safelight_common::units::plain;
-use safelight_common::{Notice, Progress, notice};
+use safelight_common::{Notice, Progress, RawPath, notice};
+use safelight_store::Store;
+use serde::Deserialize;
 
 /// Beyond this, the oldest notices are dropped.
 const MAX_NOTICES: usize = 256;
+
+/// The settings document that lists the restores which continue after a restart.
+pub(crate) const FILLING_JOBS: &str = "recovery-folders";
+/// A shorter measurement of the restore's speed is too uneven for an estimate.
+const MIN_MEASURING_TIME: Duration = Duration::from_secs(20);
+
+/// Whether a recovery is restoring `folder`.
+pub(crate) fn is_filling(store: &Store, folder: &Path) -> bool {
+    #[derive(Deserialize)]
+    struct Job {
+        folder: RawPath,
+    }
+    store.document::<Vec<Job>>(FILLING_JOBS).iter().any(|job| job.folder.as_path() == folder)
+}
 
 #[derive(Default)]
 pub(crate) struct RecoveryState {
@@ -17,6 +34,10 @@ pub(crate) struct RecoveryState {
     pub steps: Vec<Notice>,
     /// The restores' notices that no command has shown yet.
     pub notices: VecDeque<Notice>,
+    /// False until the worker has computed `steps` for the first time since the start.
+    pub has_steps: bool,
+    /// The first time that the running restore was measured, and the bytes that were left then.
+    first_sample: Option<(Instant, u64)>,
 }
 
 enum FolderState {
@@ -33,7 +54,21 @@ impl RecoveryState {
     /// Ends the work on `folder`. A `problem` stays in `status` until it is tried again.
     pub fn end(&mut self, folder: &Path, problem: Option<Notice>) {
         self.folders.remove(folder);
+        self.first_sample = None;
         self.folders.extend(problem.map(|problem| (folder.to_owned(), FolderState::Stopped(problem))));
+    }
+
+    /// The restore's average speed since the first call, or `None` while that is not known.
+    pub fn bytes_per_second(&mut self, bytes_left: u64, now: Instant) -> Option<u64> {
+        let (since, left_then) = *self.first_sample.get_or_insert((now, bytes_left));
+        let elapsed = now.duration_since(since);
+        let speed = left_then.saturating_sub(bytes_left) / elapsed.as_secs().max(1);
+        (elapsed >= MIN_MEASURING_TIME && speed > 0).then_some(speed)
+    }
+
+    pub fn set_steps(&mut self, steps: Vec<Notice>) {
+        self.steps = steps;
+        self.has_steps = true;
     }
 
     pub fn add_notice(&mut self, notice: Notice) {

@@ -33,6 +33,7 @@ use super::TakeoverDoc;
 use super::candidates::Candidates;
 use super::destination::{Destinations, below};
 use super::folders::{FormerFolder, names};
+use crate::recovery_state;
 
 /// Nothing is measured before the first download, so times are estimated for 100 Mbit/s.
 pub(crate) const ASSUMED_BYTES_PER_SECOND: u64 = 12_500_000;
@@ -79,7 +80,7 @@ pub(crate) struct Located {
     pub files: u64,
     pub bytes: u64,
     pub missing_files: u64,
-    missing_bytes: u64,
+    pub missing_bytes: u64,
     has_catalog: bool,
     changed_ms: u64,
 }
@@ -127,6 +128,10 @@ impl Survey {
                 has_catalog: folder.has_catalog,
                 changed_ms: folder.changed_ms,
                 disk: folder.destination.as_deref().map(|path| disks.of(path)),
+                is_filling: folder
+                    .destination
+                    .as_deref()
+                    .is_some_and(|path| recovery_state::is_filling(&library.engine.store, path)),
                 is_placed: folder.is_linked
                     || answers.destinations.contains_key(&folder.former.path)
                     || answers.started.contains_key(&folder.former.path)

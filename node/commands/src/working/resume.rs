@@ -24,9 +24,9 @@ use super::{Scope, WorkingRestore};
 use crate::app::App;
 use crate::recover::is_recovered;
 use crate::recover::job::{LOOKING, WAITS_FOR_FOLDER, unattended};
+use crate::recovery_state::{self, FILLING_JOBS};
 use crate::withdrawn::change_document;
 
-const KEY: &str = "recovery-folders";
 const LOOK: Duration = Duration::from_secs(1);
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -98,7 +98,7 @@ pub(crate) async fn start(app: &Arc<App>, folder: &Folder) {
 }
 
 pub(crate) fn is_filling(app: &App, folder: &Path) -> bool {
-    Job::all(app).iter().any(|job| job.folder.as_path() == folder)
+    recovery_state::is_filling(&app.engine.store, folder)
 }
 
 /// Whether a folder that is there is being filled.
@@ -138,14 +138,15 @@ pub(crate) fn resume(app: &Arc<App>) -> Option<impl Future<Output = ()> + use<>>
 
 /// Photos come back even where the data folder is full.
 async fn change(app: &App, change: impl FnOnce(&mut Vec<Job>) + Send + 'static) {
-    if let Err(failure) = with_store(&app.engine, |store| change_document(store, KEY, change)).await {
+    if let Err(failure) = with_store(&app.engine, |store| change_document(store, FILLING_JOBS, change)).await
+    {
         tracing::warn!(%failure, "it is not written down which folders are being filled");
     }
 }
 
 impl Job {
     fn all(app: &App) -> Vec<Self> {
-        app.engine.store.document(KEY)
+        app.engine.store.document(FILLING_JOBS)
     }
 
     async fn forget(self, app: &App) {
@@ -174,8 +175,9 @@ impl Job {
             app.recovery.lock().show(&folder.path, WAITS_FOR_FOLDER, None);
             tokio::time::sleep(5 * LOOK).await;
         }
-        let problem = problem
-            .map(|why| notice!("recovery-incomplete", "The restore of your folder has stopped. The reason is: {}", why));
+        let problem = problem.map(|why| {
+            notice!("recovery-incomplete", "The restore of your folder has stopped. The reason is: {}", why)
+        });
         app.recovery.lock().end(self.folder.as_path(), problem);
         self.forget(&app).await;
     }

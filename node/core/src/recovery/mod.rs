@@ -50,6 +50,8 @@ pub struct Folder {
     pub disk: Option<Disk>,
     /// True once the owner has accepted its destination. Until then that is only a proposal.
     pub is_placed: bool,
+    /// True while its files are being restored.
+    pub is_filling: bool,
 }
 
 /// The owner's answers.
@@ -144,6 +146,16 @@ fn allot_room(situation: &Situation, replaced: Option<NodeId>) -> (Vec<FolderSte
             Some(disk) => take(left.entry(disk).or_default(), folder.missing_bytes),
         };
         steps.push(FolderStep { folder: *index, fit });
+    }
+
+    // Staged files use space while they still count as missing, so a folder can stop fitting in the middle of its restore. Releasing
+    // its room then would let repair take what the remaining files need.
+    for (step, (_, folder)) in steps.iter().zip(&folders) {
+        if let (Fit::Lacks(_), Some(disk)) = (step.fit, folder.disk)
+            && folder.is_filling
+        {
+            left.insert(disk, 0);
+        }
     }
 
     // The owner may still choose another destination. Shards cannot be taken off a disk quickly, so room is kept on a built-in one.

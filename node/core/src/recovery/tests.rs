@@ -47,7 +47,15 @@ fn situation(computers: Vec<Computer>, folders: Vec<Folder>, free: &[u64]) -> Si
 
 fn folder(missing_bytes: u64, changed_ms: u64, disk: Option<usize>) -> Folder {
     let disk = disk.map(Disk);
-    Folder { studio: id(1), missing_bytes, has_catalog: false, changed_ms, disk, is_placed: true }
+    Folder {
+        studio: id(1),
+        missing_bytes,
+        has_catalog: false,
+        changed_ms,
+        disk,
+        is_placed: true,
+        is_filling: false,
+    }
 }
 
 #[test]
@@ -106,6 +114,15 @@ fn room_is_kept_on_the_built_in_disk_until_the_owner_has_placed_a_folder() {
     for (is_placed, reserved) in [(false, vec![(Disk(0), 30), (Disk(1), 30)]), (true, vec![(Disk(1), 30)])] {
         let folders = vec![Folder { is_placed, ..folder(30, 1, Some(1)) }];
         let situation = situation(vec![studio(1, "desk", "studio", 10)], folders, &[50, 1000]);
+        assert_eq!(Vec::from_iter(plan(&situation, &Choices::default()).reserved_bytes), reserved);
+    }
+}
+
+#[test]
+fn a_folder_keeps_its_room_while_staged_files_make_it_seem_too_large() {
+    for (is_filling, reserved) in [(true, vec![(Disk(0), 22)]), (false, vec![])] {
+        let folders = vec![Folder { is_filling, ..folder(30, 1, Some(0)) }];
+        let situation = situation(vec![studio(1, "desk", "studio", 10)], folders, &[22]);
         assert_eq!(Vec::from_iter(plan(&situation, &Choices::default()).reserved_bytes), reserved);
     }
 }
