@@ -134,7 +134,7 @@ nas_says() { docker logs "$nas" >"$work/nas-log" 2>&1 && grep -q "$1" "$work/nas
 start_nas
 await "the NAS says what is missing" nas_says 'do not say: SAFELIGHT_CODE, SAFELIGHT_PLACE'
 start_nas SAFELIGHT_CODE=SAFELIGHT-NONSENSE SAFELIGHT_PLACE=attic
-await "the NAS says that the code is wrong" nas_says 'ask for the whole code again'
+await "the NAS says that the code is wrong" nas_says 'ask for the complete code again'
 sleep 5
 [[ $(docker inspect --format '{{.RestartCount}} {{.State.Running}}' "$nas") == "0 true" ]]
 

@@ -73,7 +73,7 @@ fn what_a_laptop_moves_or_deletes_on_the_road_follows_the_packing() {
     let on_laptop = |words: &[_]| cluster.ask("laptop", words);
     assert_eq!(on_laptop(&words!["shoot", "rename", "Smiht", "Smith"]).done()["pending"], true);
     on_laptop(&words!["shoot", "merge", "Smiht", "--into", "Smith"]).done();
-    on_laptop(&words!["shoot", "merge", "Smith", "--into", "Smiht"]).refused(&["still waits"]);
+    on_laptop(&words!["shoot", "merge", "Smith", "--into", "Smiht"]).refused(&["still waiting"]);
     on_laptop(&words!["shoot", "split", "Weekend", "keep0.CR3", "--into", "Sunday"]).done();
     on_laptop(&words!["delete", "Culled", "keep0.CR3"]).done();
     // Under this rule the laptop's own drive is enough, so the old entries go at once.

@@ -42,7 +42,7 @@ fn until_named(cluster: &Cluster, names: &[&str]) {
 
 #[cfg(unix)]
 #[test]
-fn unreadable_files_are_told_in_every_way_until_the_owner_leaves_them_out() {
+pub fn unreadable_files_are_told_in_every_way_until_the_owner_leaves_them_out() {
     let ((mut cluster, folders), alerts, pings) = (studio(), WebServer::start(), WebServer::start());
     cluster.stop("studio");
     for folder in &folders {
@@ -52,10 +52,11 @@ fn unreadable_files_are_told_in_every_way_until_the_owner_leaves_them_out() {
     let running = run_unprivileged(&mut cluster);
     until_tallies(&cluster, [0, 1, 2, 1]);
     let said = text(&cluster, &words!["status"]);
-    assert!(said.starts_with("NOT BACKED UP: 2 files") && said.contains("Job/closed.CR3"), "{said}");
+    assert!(said.starts_with("2 files are not backed up.") && said.contains("Job/closed.CR3"), "{said}");
     assert_eq!(not_backed_up(&cluster.ask("studio", &words!["status", "Job"]).exit(3)), ["closed.CR3"]);
     let page = Http::of(&cluster, "studio").get("/").text();
     assert!(page.contains("2 files are not backed up") && page.contains("Tether/closed.CR3"), "{page}");
+    crate::web::show_overview(&cluster, "studio", "not-backed-up");
     let url = secret(&cluster, "ping", &pings.url("/ping"));
     cluster.ask("studio", &words!["notify", "add", "ping", "--every", "1s", "--secret-file", url]).done();
     webhook(&cluster, "studio", &alerts);

@@ -49,15 +49,16 @@ fn until_over(cluster: &Cluster) {
 }
 
 #[test]
-fn every_computer_names_the_laptop_and_only_the_laptop_sends_the_alert() {
+pub fn every_computer_names_the_laptop_and_only_the_laptop_sends_the_alert() {
     let (cluster, of_studio, of_laptop) = (laptop_with_a_gap(), WebServer::start(), WebServer::start());
     webhook(&cluster, "studio", &of_studio);
     let sent = of_studio.arrived().len();
     webhook(&cluster, "laptop", &of_laptop);
     let said = text(&cluster, &words!["status"]);
-    assert!(said.starts_with("NOT BACKED UP: 1 file on laptop."), "{said}");
+    assert!(said.starts_with("laptop has 1 file not backed up."), "{said}");
     let page = Http::of(&cluster, "studio").get("/").text();
     assert!(page.contains("laptop has 1 file") && !page.contains("Every shoot is"), "{page}");
+    crate::web::show_overview(&cluster, "studio", "not-backed-up-elsewhere");
     until_told(&of_laptop, "files-not-backed-up", "begins");
     assert_eq!(of_studio.arrived().len(), sent);
 
@@ -70,7 +71,7 @@ fn every_computer_names_the_laptop_and_only_the_laptop_sends_the_alert() {
 
 #[test]
 fn an_absent_laptop_counts_as_last_heard_until_it_is_replaced_or_lost() {
-    const LAST_HEARD: &str = "laptop had 1 file not backed up when it was last heard from";
+    const LAST_HEARD: &str = "laptop had 1 file not backed up when it was last online";
     let mut cluster = laptop_with_a_gap();
     cluster.stop("laptop");
     until_warned(&cluster, LAST_HEARD);
@@ -90,7 +91,7 @@ fn an_absent_laptop_counts_as_last_heard_until_it_is_replaced_or_lost() {
     cluster.stop("laptop");
     cluster.until("studio", "it still counts", |status| status[KEY][0]["online"] == false);
     let lost = cluster.ask("studio", &words!["lost", "laptop"]);
-    assert!(lost.err.contains("not backed up, which Safelight no longer counts"), "{lost:#?}");
+    assert!(lost.err.contains("not backed up. If you still have its cards"), "{lost:#?}");
     lost.done();
     until_over(&cluster);
 }
@@ -110,7 +111,7 @@ fn a_laptop_on_a_trip_is_not_replaced_by_the_recovery_of_another_studio() {
     let recover =
         [cluster.recover_words("new", &cluster.address("friend")), cluster.volume_words("new", &["ssd"])];
     let said = cluster.ask("new", &recover.concat());
-    assert!(said.err.contains("several studios could be meant"), "{said:#?}");
+    assert!(said.err.contains("several studios match"), "{said:#?}");
     cluster.start("new");
     cluster.until_online("new", 2);
     // It has told of its predecessors by then.

@@ -188,7 +188,7 @@ fn the_rest_of_a_card_counts_in_any_format_and_any_folder() {
 fn a_card_that_relies_on_a_computer_which_has_just_gone_silent_names_it() {
     let mut cluster = Cluster::three_sites();
     let take = words!["ingest", card(&cluster, "card", 1), "--shoot", "Smith", "--wait", "safe"];
-    let relies = "are safe only with 'friend'";
+    let relies = "depend on 'friend'";
     assert!(!cluster.ask("studio", &take).err.contains(relies));
     cluster.kill("friend");
     cluster.until_away("studio", "friend");

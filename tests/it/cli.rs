@@ -134,7 +134,7 @@ fn a_dashboard_that_other_computers_reach_is_refused() {
     for (address, port) in [("0.0.0.0:4101", 4101), ("[::]:0", 3211)] {
         // Without a home, too: nothing is looked for or opened before the address is known to be good.
         let (message, next) = cluster.homeless(&words!["run", "--dashboard", address]).failed(2);
-        assert!(message.contains(address) && message.contains("photos are untouched"), "{message}");
+        assert!(message.contains(address) && message.contains("photos are not affected"), "{message}");
         assert!(next.contains(&format!("ssh -L {port}:127.0.0.1:{port} ")), "{next}");
     }
 }
@@ -276,13 +276,13 @@ fn what_is_missing_is_named_where_nobody_can_be_asked() {
         ),
         (words!["join"].to_vec(), "the code is missing"),
         (words!["recover"].to_vec(), "needs the recovery phrase"),
-        (words!["ingest"].to_vec(), "which cards"),
+        (words!["ingest"].to_vec(), "name the cards"),
         (words!["lost"].to_vec(), "which computer or which place"),
     ] {
         let (message, next) = cluster.ask("studio", &args).failed(2);
         assert!(message.contains(missing) && next.contains("safelight"), "{message} | {next}");
     }
-    assert!(!cluster.home("studio").exists() && !cluster.phrase().exists(), "nothing was made");
+    assert!(!cluster.home("studio").exists() && !cluster.phrase().exists(), "nothing was created");
 }
 
 #[cfg(unix)]

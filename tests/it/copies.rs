@@ -25,7 +25,7 @@ const PAUSE: Duration = Duration::from_millis(150);
 const ACQUAINTANCE: Duration = Duration::from_secs(6);
 
 /// What `status` says of a copy.
-const COPY: &str = "A COPY OF SAFELIGHT'S DATA FOLDER";
+const COPY: &str = "A copy of Safelight's data folder";
 
 /// `run` ends so when the node runs elsewhere.
 const ELSEWHERE: i32 = 4;

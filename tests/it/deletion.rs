@@ -255,7 +255,7 @@ fn the_brake_of_every_holder_stops_a_mass_and_each_owner_releases_his_own() {
             let warnings = status["warnings"].as_array().cloned().unwrap_or_default();
             warnings.iter().any(|w| {
                 w.as_str().is_some_and(|w| {
-                    w.contains("A LOT IS TO BE ERASED HERE") && w.contains("config brake release")
+                    w.contains("A lot was deleted at once") && w.contains("config brake release")
                 })
             })
         });

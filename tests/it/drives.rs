@@ -108,7 +108,7 @@ fn a_new_computer_is_set_up_on_the_old_drive() {
     let drive = cluster.volume("friend", "nas");
     let code = cluster.invite("studio");
     let typed = words!["join", code, "--name", "attic", "--site", "friend", "--volume", drive];
-    cluster.ask("attic", &typed).refused(&["already on this computer"]);
+    cluster.ask("attic", &typed).refused(&["already uses"]);
     cluster.stop("friend");
     let shards = disk::shards(&drive);
     cluster.ask("attic", &typed).done();

@@ -38,7 +38,7 @@ fn no_phrase_is_written_for_a_library_that_cannot_be() {
     let init = words!["init", "--name", "new", "--site", "new", "--phrase-out", phrase].to_vec();
     for (volumes, said) in impossible(&cluster, "new") {
         let before = tree(&cluster.volume("studio", "hdd")).len();
-        cluster.ask("new", &[init.clone(), volumes].concat()).refused(&[said, "nothing was made"]);
+        cluster.ask("new", &[init.clone(), volumes].concat()).refused(&[said, "nothing was created"]);
         assert!(!phrase.exists(), "{said}: a phrase for nothing");
         assert_eq!(fs::read_dir(cluster.home("new")).expect("there").count(), 0, "{said}");
         assert_eq!(tree(&cluster.volume("studio", "hdd")).len(), before, "{said}");
@@ -63,7 +63,7 @@ fn no_invite_is_used_and_nobody_is_let_in_for_a_node_that_cannot_be() {
         for command in [&join, &recover] {
             cluster
                 .ask("new", &[command.clone(), volumes.clone()].concat())
-                .refused(&[said, "nothing was made"]);
+                .refused(&[said, "nothing was created"]);
         }
     }
     let to = words!["--to", cluster.place("a file").join("back")].to_vec();

@@ -127,10 +127,10 @@ fn a_studio_asks_for_three_words_in_time_and_is_content_when_they_are_right() {
     cluster.ask("studio", &words!["phrase", "check"]).failed(2);
 
     let (exit, screen, _) = answer(&cluster, &sheet, true);
-    assert!(exit == Some(1) && screen.contains("not the words that were asked for"), "{screen}");
+    assert!(exit == Some(1) && screen.contains("do not match"), "{screen}");
     assert!(cluster.status("studio")["phrase"]["checked"].is_null());
     let (exit, screen, first) = answer(&cluster, &sheet, false);
-    assert!(exit == Some(0) && screen.contains("another building"), "{screen}");
+    assert!(exit == Some(0) && screen.contains("a different building"), "{screen}");
     assert!(cluster.status("studio")["phrase"]["checked"].is_string());
     let (exit, screen, second) = answer(&cluster, &sheet, false);
     assert!(exit == Some(0) && first.iter().all(|place| !second.contains(place)), "others in turn: {screen}");

@@ -40,7 +40,9 @@ fn going_back_is_shown_first_replaces_only_what_the_library_has_and_can_be_undon
     let counts = [&["--latest"][..], &[]]
         .map(|flag| tree(&cluster.restore_all("studio", &format!("all{}", flag.len()), flag)).len());
     assert_eq!(counts, [4, 5], "only without a flag the earlier version comes, too");
-    cluster.ask("studio", &words!["working", "restore", "--as-of", "2020-01-01"]).refused(&["begins later"]);
+    cluster
+        .ask("studio", &words!["working", "restore", "--as-of", "2020-01-01"])
+        .refused(&["folder begins on"]);
 
     let changes = cluster.ask("studio", &words!["working", "restore", "--as-of", monday, "--dry-run"]).done()
         ["changes"]
@@ -87,7 +89,7 @@ fn after_a_fire_chosen_shoots_and_watched_and_imported_folders_come_back() {
     }
     let kept = state(&work);
     write(&work, "Main Previews.lrdata/0/a.lrprev", b"a cache");
-    write(&work, "2021/last.txt", b"the last change");
+    write(&work, "2021/last.txt", b"The latest change");
     write(&exports, "web/a.jpg", b"an export");
     cluster.ask("studio", &words!["watch", "add", exports]).done();
     write(&archive, "2019/Wedding/RAW/a.CR3", b"an old photo");
@@ -157,10 +159,10 @@ fn two_edits_of_one_version_are_both_kept_and_told() {
         write(&cluster.place(node).join(DAY), "IMG_1.xmp", format!("edited on the {node}").as_bytes());
     }
     until_files(&cluster, "Smith", 5);
-    cluster.until("studio", "people are told", |status| warns(status, "two edits"));
+    cluster.until("studio", "people are told", |status| warns(status, "two conflicting edits"));
     cluster.ask("studio", &words!["support-bundle", cluster.place("bundle")]).done();
     let bundle = fs::read_to_string(cluster.place("bundle")).expect("written");
-    assert!(bundle.contains("two edits") && bundle.contains("edit-conflict"), "{bundle}");
+    assert!(bundle.contains("two conflicting edits") && bundle.contains("edit-conflict"), "{bundle}");
     assert!(!bundle.contains("IMG_1") && !bundle.contains("Smith"), "{bundle}");
     let back = cluster.restore_all("studio", "back", &["--latest"]).join("Smith/DCIM");
     let sidecars = tree(&back).into_keys().filter(|name| name.to_string_lossy().ends_with(".xmp"));
@@ -203,7 +205,7 @@ fn video_cards_keep_their_structure_and_litter_is_no_photo() {
     assert_eq!(cluster.ask("studio", &words!["send", "Smith", "*.JPG"]).done()["files"], 2);
     cluster
         .ask("studio", &words!["restore", "Smith", "--as-of", before, "--to", cluster.place("none")])
-        .refused(&["nothing of that"]);
+        .refused(&["none of those"]);
     assert!(text(&cluster, &words!["files", "Smith"]).contains("._IMG_1.JPG"), "all of a card is kept");
 }
 

@@ -99,7 +99,7 @@ fn recover_through(cluster: &Cluster, peer: &str, name: &str) -> PathBuf {
 }
 
 #[test]
-fn a_vault_whose_home_has_no_room_left_still_gives_everything_back() {
+pub fn a_vault_whose_home_has_no_room_left_still_gives_everything_back() {
     let mut cluster = Cluster::new();
     let Some(disk) = small_disk(&cluster, "friend") else { return };
     cluster.found("studio", &["ssd", "hdd"]);
@@ -118,6 +118,7 @@ fn a_vault_whose_home_has_no_room_left_still_gives_everything_back() {
     disk.fill(0);
     let status = until_disk_is(&cluster, "friend", "full");
     assert_eq!(status["home"]["refused"], serde_json::json!(["ingest", "shards", "catalogs"]));
+    crate::web::show_overview(&cluster, "friend", "home-full");
     let more = cluster.place("more");
     let came = wedding(&more, 301);
     let ingest = words!["ingest", more, "--shoot", "Jones"];
@@ -155,7 +156,7 @@ fn until_held_up(cluster: &Cluster, disk: &SmallDisk) {
     let mut replies = (0..1000).map(|_| cluster.ask("studio", &words!["invite"]));
     let refused =
         replies.find(|reply| reply.code != Some(0)).expect("there is an end to what it can remember");
-    refused.refused(&["full", "free some room"]);
+    refused.refused(&["full", "free some space"]);
 }
 
 #[test]
@@ -173,7 +174,7 @@ fn a_node_that_can_write_nothing_down_answers_and_goes_on_when_there_is_room() {
         until_held_up(&cluster, &disk);
         let status = until_disk_is(&cluster, "studio", "held-up");
         assert_eq!(status["verdict"], "catching-up", "nothing is called safe: {status:#}");
-        cluster.ask("studio", &words!["delete", "Smith"]).refused(&["full", "free some room"]);
+        cluster.ask("studio", &words!["delete", "Smith"]).refused(&["full", "free some space"]);
         let back = cluster.place("back");
         cluster.ask("studio", &words!["restore", "Smith", "--to", back]).done();
         assert_same(&went, &back);

@@ -41,7 +41,7 @@ fn a_node_takes_nothing_outside_of_its_hours() {
     let shown =
         Job::spawn(&cluster.place("logs"), command(Some(&cluster.home("friend")), &["status", "--details"]))
             .finish();
-    assert!(shown.out.contains("waits for its hours"), "{}", shown.out);
+    assert!(shown.out.contains("is scheduled to start"), "{}", shown.out);
     let asked = cluster.status("studio");
     let shoot = shoot_of(&asked, "Portraits").expect("the shoot");
     assert_eq!((&shoot["verdict"], used(&asked, "friend")), (&"catching-up".into(), 0), "{asked:#}");

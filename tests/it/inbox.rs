@@ -71,7 +71,7 @@ fn a_vault_fills_nobodys_drives_before_a_studio_accepts_it() {
     assert!(taken.err.contains("Keep the card") && taken.err.contains("safelight inbox"), "{taken:#?}");
     let status = cluster.until("studio", "it is said what waits, and what to do", |status| {
         let mut warnings = status["warnings"].as_array().into_iter().flatten().filter_map(Value::as_str);
-        let told = |text: &str| text.contains("that friend at friend took in are not protected");
+        let told = |text: &str| text.contains("imported on friend at friend are not protected");
         let stuck = |shoot: &Value| {
             let remedy = shoot["remedy"].as_str().unwrap_or_default();
             shoot["verdict"] == "at-risk" && remedy.contains("safelight inbox")

@@ -275,7 +275,7 @@ fn a_studio_with_files_that_are_not_backed_up_is_not_retired() {
     let status = cluster.until("studio", "its drive is emptied", |status| {
         volume_state(status, &node_id(status, "laptop")) == Some("retired")
     });
-    assert!(!is_retired(&status) && warns(&status, "laptop cannot go yet"), "{status:#}");
+    assert!(!is_retired(&status) && warns(&status, "laptop cannot be retired yet"), "{status:#}");
     cluster.ask("laptop", &words!["watch", "leave-out"]).done();
     cluster.until("studio", "it can go", is_retired);
     write(&exports, "cover.jpg", b"edited once more");
@@ -367,11 +367,13 @@ fn a_drive_is_retired_only_once_another_is_found_to_have_its_pieces() {
     handful(&cluster.place("card"), 1);
     cluster.ingest("studio", &cluster.place("card"), "Smith");
     cluster.ask("studio", &words!["volume", "retire", cluster.volume("studio", "hdd")]).done();
-    cluster.until("studio", "it says what it waits for", |status| warns(status, "not enough for your rule"));
+    cluster.until("studio", "it says what it waits for", |status| {
+        warns(status, "would not have enough backups")
+    });
     let new = cluster.place("volume-studio-new");
     cluster.ask("studio", &words!["volume", "add", format!("{},media=hdd", new.display())]).done();
     let is_retired = |status: &Value| volume_state(status, "volume-studio-hdd") == Some("retired");
-    assert!(!warns(&cluster.until("studio", "it is emptied", is_retired), "not enough for your rule"));
+    assert!(!warns(&cluster.until("studio", "it is emptied", is_retired), "would not have enough backups"));
     for shard in disk::shards(&new) {
         fs::remove_file(shard).expect("deleted");
     }
@@ -385,7 +387,7 @@ fn a_drive_is_retired_only_once_another_is_found_to_have_its_pieces() {
 fn a_place_is_declared_lost_by_the_new_computer_that_stands_there() {
     let mut cluster = Cluster::easily_safe();
     let lose = words!["lost", "--site", "studio"];
-    cluster.ask("studio", &lose).refused(&["the computer you are at"]);
+    cluster.ask("studio", &lose).refused(&["the computer that you are using"]);
     cluster.join("friend", &["nas"]);
     cluster.until_online("friend", 2);
     cluster.burn("studio");

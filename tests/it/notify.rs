@@ -83,7 +83,7 @@ fn three_computers_that_reach_one_person_tell_them_once() {
     let count = |words: &str| phone.arrived().iter().filter(|arrived| says(arrived, words)).count();
     cluster.stop("attic");
     let told =
-        phone.until("the attic is silent", |arrived| says(arrived, "No computer at attic has answered"));
+        phone.until("the attic is silent", |arrived| says(arrived, "No computer at attic has been online"));
     assert_eq!(told.headers["authorization"], "Bearer tk_secret");
     assert_eq!(told.json()["topic"], "annas-phone");
     assert!(says(&told, "(sent by studio)"), "the studio comes first: {told:?}");
@@ -92,11 +92,11 @@ fn three_computers_that_reach_one_person_tell_them_once() {
 
     // The one that spoke goes silent itself: of the two that are left one tells that, and goes on in its place.
     cluster.kill("studio");
-    phone.until("the studio is silent", |arrived| says(arrived, "No computer at studio has answered"));
+    phone.until("the studio is silent", |arrived| says(arrived, "No computer at studio has been online"));
     cluster.start("attic");
-    phone.until("the attic is back", |arrived| says(arrived, "attic answers again"));
+    phone.until("the attic is back", |arrived| says(arrived, "attic is online again"));
     thread::sleep(ALL_TURNS);
-    for words in ["No computer at attic", "No computer at studio", "attic answers again"] {
+    for words in ["No computer at attic", "No computer at studio", "attic is online again"] {
         assert_eq!(count(words), 1, "{words}: {:#?}", phone.arrived());
     }
 }
@@ -216,14 +216,14 @@ fn mail_comes_encrypted_and_a_wrong_password_is_told_without_being_shown() {
         cluster.ask("studio", &words!["notify", "test", "anna"]).done();
         let came = server.until("this is a test");
         assert!(
-            came.contains("To: anna@example.com") && came.contains("Messages from studio arrive here"),
+            came.contains("To: anna@example.com") && came.contains("Alerts from studio reach you here"),
             "{came}"
         );
 
         // Only the right password gets a message through, and the other is told of.
         server.until(OLD_DRIVE);
         let status =
-            cluster.until("studio", "the failure is told", |status| warns(status, "Messages by wrong"));
+            cluster.until("studio", "the failure is told", |status| warns(status, "Alerts by wrong"));
         let listed = cluster.ask("studio", &words!["notify", "list"]).done();
         let wrong = listed["ways"]
             .as_array()
@@ -295,14 +295,14 @@ fn a_dead_and_a_slow_server_keep_nobody_waiting_and_get_it_later() {
         .done();
     cluster.ask("studio", &words!["config", "volume.age", "1s"]).done();
     until_told(&well, "drive-old", "begins");
-    cluster.until("studio", "the dead one is told", |status| warns(status, "Messages by dead"));
-    cluster.until("studio", "the slow one is told", |status| warns(status, "Messages by webhook "));
+    cluster.until("studio", "the dead one is told", |status| warns(status, "Alerts by dead"));
+    cluster.until("studio", "the slow one is told", |status| warns(status, "Alerts by webhook "));
     slow.answer(500);
     thread::sleep(Duration::from_secs(1));
     assert_eq!(slow.arrived().len(), 0);
     slow.answer(200);
     until_told(&slow, "drive-old", "begins");
-    cluster.until("studio", "all is well with it", |status| !warns(status, "Messages by webhook "));
+    cluster.until("studio", "all is well with it", |status| !warns(status, "Alerts by webhook "));
     assert_eq!([&slow, &well].map(|server| told(server, "drive-old", "begins")), [1, 1]);
 }
 

@@ -116,7 +116,7 @@ fn a_takeover_does_not_exclude_files_in_folders_that_are_protected_already() {
     let own = cluster.place("own");
     one(&own, "C.NEF", 772, 20_000);
     cluster.ask("new", &words!["watch", "add", own, "--shoot", "Own"]).done();
-    take_over_until(&cluster, |told| told.contains("*.NEF was left out there"));
+    take_over_until(&cluster, |told| told.contains("*.NEF was excluded there"));
     assert!(patterns(&cluster, "new").is_empty());
 
     one(&own, "D.NEF", 773, 20_000);
@@ -132,5 +132,5 @@ fn status_names_what_the_verdict_does_not_cover() {
     cluster.ask("studio", &words!["watch", "exclude", "Finals/", "!.notes"]).done();
     assert_eq!(cluster.status("studio")["excluded"], serde_json::json!(["Finals/"]));
     let told = text(&cluster, &words!["status"]);
-    assert!(told.contains("Not backed up, by your patterns: 'Finals/'"), "{told}");
+    assert!(told.contains("You excluded these from the backup: 'Finals/'"), "{told}");
 }

@@ -47,7 +47,7 @@ fn kit_refuses_the_phrase_of_another_library() {
     cluster.ask("b", &args).done();
     let page = cluster.place("page.txt");
     let kit = words!["kit", "--phrase-file", other, "--out", page];
-    cluster.ask("studio", &kit).refused(&["another library", "no page was made"]);
+    cluster.ask("studio", &kit).refused(&["another library", "no page was created"]);
     cluster.stop("studio");
     cluster.ask("studio", &kit).refused(&["another library"]);
     assert!(!page.exists());

@@ -117,13 +117,13 @@ fn one_home_has_one_node() {
 
     let before = tree(&cluster.home("studio"));
     fs::remove_file(cluster.phrase()).expect("kept elsewhere");
-    cluster.init("studio", &["hdd"]).refused(&["belongs to a library already"]);
+    cluster.init("studio", &["hdd"]).refused(&["already belongs to a library"]);
     assert!(!cluster.phrase().exists(), "no phrase for a library that was not made");
     assert_eq!(before.len(), tree(&cluster.home("studio")).len());
     let code = cluster.invite("studio");
-    cluster.join_with("studio", &code, &["nas"]).refused(&["belongs to a library already"]);
+    cluster.join_with("studio", &code, &["nas"]).refused(&["already belongs to a library"]);
     cluster.kill("studio");
-    cluster.init("studio", &["hdd"]).refused(&["belongs to a library already"]);
+    cluster.init("studio", &["hdd"]).refused(&["already belongs to a library"]);
     cluster.start("studio");
 }
 
@@ -209,12 +209,12 @@ fn folders_of_one_file_system_count_as_one_whatever_they_are_called() {
     let cluster = Cluster::new();
     let (ssd, hdd) = (cluster.volume("studio", "ssd"), cluster.volume("studio", "hdd"));
     cluster.init("studio", &["ssd,drive=red", "hdd,drive=blue"]).refused(&["same drive", "red", "blue"]);
-    assert!(!cluster.home("studio").exists() && !ssd.exists(), "nothing was made");
+    assert!(!cluster.home("studio").exists() && !ssd.exists(), "nothing was created");
     assert!(!cluster.phrase().exists(), "a phrase that opens nothing");
     cluster.init("studio", &["ssd", "hdd"]).done();
     let _node = run_comparing(&cluster, &[]);
     // Wine names no disks.
-    let one = if cfg!(windows) { "count as one" } else { "are on one drive, and count as one" };
+    let one = if cfg!(windows) { "count as one" } else { "are on one drive, so they count as one" };
     cluster.until("studio", "they are one drive", |status| warns(status, one));
 
     let named = |path: &std::path::Path, name: &str| {
@@ -224,7 +224,7 @@ fn folders_of_one_file_system_count_as_one_whatever_they_are_called() {
     named(&hdd, "blue").refused(&["same drive", "red", "blue"]);
     let third = cluster.place("third");
     named(&third, "blue").refused(&["same drive"]);
-    assert!(!third.exists(), "nothing was made");
+    assert!(!third.exists(), "nothing was created");
     named(&hdd, "Red").done();
     assert!(warns(&cluster.status("studio"), one));
 }
@@ -261,7 +261,7 @@ fn drives_that_cannot_be_told_apart_count_as_one_until_they_have_names() {
     add(format!("{},drive=internal", cluster.volume("studio", "hdd").display()));
     assert!(!warns(&cluster.status("studio"), "count as one volume"));
     add(format!("{},drive=RED", other.display()));
-    assert!(warns(&cluster.status("studio"), "are on one drive, and count as one"));
+    assert!(warns(&cluster.status("studio"), "are on one drive, so they count as one"));
     add(format!("{},drive=", other.display()));
     assert!(warns(&cluster.status("studio"), unclear), "without its name it is unclear again");
 }

@@ -196,8 +196,8 @@ fn a_newcomer_would_make_old_shoots_safe() {
         Job::spawn(&logs, command(Some(&home), args)).finish().out
     };
     let page = shown(&["status", "--details"]);
-    assert!(page.contains("Chance to lose any shoot within a year") && page.contains("1 in 300"), "{page}");
-    assert!(page.contains("Not in it: software faults, ransomware, a lost phrase"), "{page}");
+    assert!(page.contains("Chance of losing any shoot within a year") && page.contains("1 in 300"), "{page}");
+    assert!(page.contains("Not included: software faults, ransomware, a lost phrase"), "{page}");
     let page = shown(&["plan", "add", "/media/x,media=nas,capacity=4TB", "--site", "friend"]);
     assert!(page.contains("would go from about 1 in 300 to about 1 in "), "{page}");
     let tiny = words!["plan", "add", "/media/x,media=nas,capacity=1KB", "--site", "friend"];

@@ -37,7 +37,7 @@ pub fn encrypt(folder: &Path, name: impl Fn(&Path, u64) -> PathBuf) {
 }
 
 #[test]
-fn encrypted_photos_are_noticed_kept_out_and_undone_in_one_step() {
+pub fn encrypted_photos_are_noticed_kept_out_and_undone_in_one_step() {
     let ((mut cluster, work), server) = (studio(12), WebServer::start());
     webhook(&cluster, "studio", &server);
     let good = state(&work);
@@ -58,6 +58,7 @@ fn encrypted_photos_are_noticed_kept_out_and_undone_in_one_step() {
         });
         if round == 0 {
             until_told(&server, "folder-damaged", "begins");
+            crate::web::show_overview(&cluster, "studio", "damaged-folder");
             cluster.kill("studio");
             cluster.start("studio");
             assert!(warns(&cluster.status("studio"), "ransomware"));

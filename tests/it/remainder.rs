@@ -40,7 +40,7 @@ fn a_shoot_that_only_a_surviving_drive_has_outlives_that_drive() {
     let mut recover = cluster.recover_words("new", &cluster.address("friend"));
     recover.extend(cluster.volume_words("new", &["hdd", "ssd", "usb"]));
     let recovered = cluster.ask("new", &recover);
-    assert!(recovered.err.contains("nowhere else: 1 file of 'Smith'"), "{recovered:#?}");
+    assert!(recovered.err.contains("only on your drives: 1 file of 'Smith'"), "{recovered:#?}");
     cluster.start("new");
     cluster.ask("new", &words!["lost", "studio"]).done();
     cluster.ask("new", &words!["volume", "retire", drive]).done();

@@ -95,7 +95,7 @@ fn a_removed_vault_is_made_up_for_and_cannot_come_back() {
     assert!(removed["cannot"].as_array().is_some_and(|what| what.len() >= 2), "{removed:#}");
     shut_out(&cluster, "studio", "friend", &id);
     let digits: String = id.as_str().expect("an id").chars().take(12).collect();
-    cluster.ask("studio", &words!["remove", digits]).refused(&["removed before"]);
+    cluster.ask("studio", &words!["remove", digits]).refused(&["already removed"]);
     cluster.ask("studio", &words!["remove", "studio"]).refused(&["cannot remove itself"]);
     for shoot in ["Smith", "Their day"] {
         cluster.until_safe("studio", shoot);
@@ -164,7 +164,7 @@ fn a_card_that_only_a_vault_knew_outlasts_the_removal_of_its_laptop() {
 }
 
 #[test]
-fn a_vault_that_only_a_stolen_laptop_knew_is_named_and_its_photos_come_back() {
+pub fn a_vault_that_only_a_stolen_laptop_knew_is_named_and_its_photos_come_back() {
     let mut cluster = studio_and_laptop();
     cluster.until_online("laptop", 2);
     cluster.until_online("studio", 2);
@@ -182,13 +182,14 @@ fn a_vault_that_only_a_stolen_laptop_knew_is_named_and_its_photos_come_back() {
     cluster.start("friend");
     cluster.introduce("studio", "friend");
     cluster.until("studio", "it names the friend", |status| status["has_cut_off_vault"] == true);
+    crate::web::show_overview(&cluster, "studio", "cut-off-vault");
     cluster.stop("friend");
     cluster.stop("studio");
     cluster.start("studio");
     let status = cluster.status("studio");
     assert_eq!(status["verdict"], "at-risk", "{status:#}");
     let mut warnings = status["warnings"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    let warning = warnings.find(|text| text.starts_with("friend is shut out")).expect("a warning");
+    let warning = warnings.find(|text| text.starts_with("friend is locked out")).expect("a warning");
     let (_, id) = warning.rsplit_once("safelight remove ").expect("the next step");
 
     let ([nas, usb], back) =
@@ -211,7 +212,7 @@ fn a_vault_that_only_a_stolen_laptop_knew_is_named_and_its_photos_come_back() {
     cluster.until("studio", "it knows the drive", |status| status["volumes"][1].is_object());
     cluster.ask("studio", &words!["retire", "again"]).done();
     let status = cluster.until("studio", "it warns", |status| {
-        status["warnings"].to_string().contains("is still needed: it has older work")
+        status["warnings"].to_string().contains("is still needed. It has older work")
     });
     assert!(!status["nodes"].to_string().contains("retired"), "{status:#}");
 }

@@ -140,7 +140,7 @@ fn a_join_that_breaks_off_can_simply_be_done_again() {
         if again.code != Some(0) {
             let (message, _) = again.failed(1);
             // Either the first one had ended already, or it had used its code up.
-            if !message.contains("belongs to a library already") {
+            if !message.contains("already belongs to a library") {
                 assert!(message.contains("used"), "{message} after {cut:#?}");
                 cluster.join_with(&node, &cluster.invite("studio"), &["nas"]).done();
             }
@@ -165,7 +165,7 @@ fn an_init_that_breaks_off_can_simply_be_done_again() {
         job.kill();
         let again = cluster.ask("studio", &args(&cluster.place("other phrase.txt")));
         if again.code != Some(0) {
-            again.refused(&["belongs to a library already"]);
+            again.refused(&["already belongs to a library"]);
         }
         cluster.start("studio");
     }

@@ -145,7 +145,7 @@ fn a_drive_that_is_not_there_is_not_damaged() {
     until("the node knows", || {
         let reply = cluster.ask("studio", &words!["verify", "--volume", hdd, "--timeout", "1s"]);
         reply.code == Some(1)
-            && reply.json()["error"]["message"].as_str().is_some_and(|m| m.contains("not there now"))
+            && reply.json()["error"]["message"].as_str().is_some_and(|m| m.contains("not available"))
     });
     fs::rename(&drawer, &hdd).expect("plugged in");
     until("it is back", || cluster.ask("studio", &words!["verify"]).code == Some(0));
@@ -210,7 +210,7 @@ fn while_the_other_copies_are_away_that_is_said_and_mended_when_they_are_back() 
     assert_ne!(found["verdict"], "safe", "{found}");
     let status = cluster.status("studio");
     let warnings = status["warnings"].to_string();
-    assert!(warnings.contains("can only be copied") && warnings.contains("friend"), "{warnings}");
+    assert!(warnings.contains("can be copied") && warnings.contains("friend"), "{warnings}");
     // This run finds nothing new, and says that the old is not mended.
     let again = cluster.ask("studio", &words!["verify", "--timeout", "1s"]).done();
     assert_eq!((bad(&again).len(), &again["missing"]), (0, &json!(1)), "{again}");

@@ -179,7 +179,11 @@ fn setup_starts_the_service_of_a_new_library() {
 fn without_systemd_people_are_told_what_to_do() {
     let desk = Desk::new("echo 'System has not been booted with systemd as init system' >&2; exit 1");
     for verb in ["install", "status", "uninstall"] {
-        desk.service(verb, &["--session"]).refused(&["no systemd", "nothing was changed", "safelight run"]);
+        desk.service(verb, &["--session"]).refused(&[
+            "systemd is not available",
+            "nothing was changed",
+            "safelight run",
+        ]);
     }
     assert!(!desk.cluster.place(".config").exists());
     let (message, _) = desk.service("install", &["--machine"]).failed(2);

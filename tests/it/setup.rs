@@ -23,7 +23,7 @@ fn a_script_names_everything_or_hears_what_is_missing() {
     assert!(document["service"].is_null(), "{document}");
     assert_eq!(fs::read_to_string(&phrase).expect("written").split_whitespace().count(), 24);
     // A computer that is set up is told how to start it, and nothing is made.
-    cluster.ask("new", &[who, folder].concat()).refused(&["belongs to a library already", "service install"]);
+    cluster.ask("new", &[who, folder].concat()).refused(&["already belongs to a library", "service install"]);
 }
 
 #[cfg(unix)]

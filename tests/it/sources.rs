@@ -171,7 +171,7 @@ fn a_refusal_names_the_file_the_user_and_the_next_step() {
     let taken = cluster.ask("studio", &words!["ingest", card, closed, "--shoot", "closed"]).exit(3);
     let failed = failures(&taken);
     assert_eq!((failed.len(), Path::new(&failed[0].0)), (1, closed), "{taken}");
-    for part in ["Permission denied", "runs as user", "Give that user the right"] {
+    for part in ["Permission denied", "runs as user", "Give that user permission"] {
         assert!(failed[0].1.contains(part), "no '{part}' in {taken}");
     }
     assert_eq!(tree(&card).len() as u64, taken["files_new"], "{taken}");

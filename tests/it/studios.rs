@@ -56,7 +56,7 @@ fn two_people_compare_a_code_before_a_studio_comes_in() {
     assert_eq!(asked(&inviter, "Does it show "), there, "both work out the same code");
 
     // Somebody else has the code: no use, and the owner is told.
-    cluster.join_with("thief", &code, &["hdd"]).refused(&["another node came with this invite"]);
+    cluster.join_with("thief", &code, &["hdd"]).refused(&["another computer used this invite"]);
     inviter.until("Careful: thief at thief came with the same code");
 
     newcomer.enter("y");
@@ -90,8 +90,8 @@ fn no_on_the_inviting_screen_ends_the_invite() {
     let (exit, screen) = inviter.finish();
     assert!(exit == Some(1) && screen.contains("attic at attic was not let in"), "{screen}");
     let reply = newcomer.finish();
-    reply.refused(&["refused there; ask for a new one"]);
-    assert!(reply.err.contains("The short code of this joining is "), "{reply:#?}");
+    reply.refused(&["refused there. Ask for a new one"]);
+    assert!(reply.err.contains("The short code is "), "{reply:#?}");
     cluster.join_with("attic", &code, &["ssd"]).refused(&["refused there"]);
     assert!(!cluster.home("attic").join("node.redb").exists());
     assert_eq!(roles(&cluster), ["studio"]);
@@ -107,7 +107,7 @@ fn no_on_the_joining_screen_makes_nothing_and_is_told() {
     asked(&inviter, "Does it show ");
     newcomer.enter("n");
     let (exit, screen) = newcomer.finish();
-    assert!(exit == Some(1) && screen.contains("nothing was made here"), "{screen}");
+    assert!(exit == Some(1) && screen.contains("nothing was created here"), "{screen}");
     assert!(!cluster.home("attic").exists() && !cluster.volume("attic", "ssd").exists());
     inviter.until("the short code was not confirmed");
     inviter.enter("y");
@@ -122,7 +122,7 @@ fn an_invite_that_nobody_waits_for_any_more_is_over() {
     let mut cluster = Cluster::new();
     let (inviter, code) = inviting(&mut cluster);
     inviter.interrupt();
-    cluster.join_with("attic", &code, &["ssd"]).refused(&["nobody waits for this invite"]);
+    cluster.join_with("attic", &code, &["ssd"]).refused(&["no longer active"]);
     assert_eq!(roles(&cluster), ["studio"]);
 }
 
@@ -168,7 +168,7 @@ fn without_a_terminal_a_studio_waits_for_its_short_code() {
     let mut cluster = Cluster::new();
     let code = invited(&mut cluster);
     assert_eq!(cluster.ask("studio", &words!["invite-answer"]).done()["newcomers"], json!([]));
-    cluster.ask("studio", &words!["invite-answer", "482 913"]).refused(&["nobody waits"]);
+    cluster.ask("studio", &words!["invite-answer", "482 913"]).refused(&["no computer is waiting"]);
     let mut newcomer = cluster.begin("attic", &joining(&cluster, &code));
     let short = waiting(&cluster);
     assert!(cluster.said("studio").contains(&short), "the inviting node's log has {short}, too");
@@ -176,7 +176,7 @@ fn without_a_terminal_a_studio_waits_for_its_short_code() {
     assert!(!newcomer.has_ended() && roles(&cluster) == ["studio"], "nobody has answered");
 
     // Somebody else has the code: no use, and the owner is told.
-    cluster.join_with("thief", &code, &["hdd"]).refused(&["another node came with this invite"]);
+    cluster.join_with("thief", &code, &["hdd"]).refused(&["another computer used this invite"]);
     told(&cluster, "Careful: thief at thief came with the same code");
 
     // As two words, as it is read out.
@@ -186,10 +186,7 @@ fn without_a_terminal_a_studio_waits_for_its_short_code() {
     assert_eq!(answered["newcomers"][0]["name"], "attic", "{answered}");
     let joined = newcomer.finish();
     joined.done();
-    assert!(
-        joined.err.contains(&format!("The short code of this joining is {short}. Tell it")),
-        "{joined:#?}"
-    );
+    assert!(joined.err.contains(&format!("The short code is {short}. Tell it")), "{joined:#?}");
     cluster.start("attic");
     cluster.until_online("studio", 2);
     assert_eq!(roles(&cluster), ["studio", "studio"]);
@@ -202,9 +199,11 @@ fn a_wrong_short_code_and_a_no_let_nobody_in() {
     let newcomer = cluster.begin("attic", &joining(&cluster, &code));
     let short = waiting(&cluster);
     let wrong = if short == "000 000" { "000001" } else { "000000" };
-    cluster.ask("studio", &words!["invite-answer", wrong]).refused(&["attic at attic", "nobody was let in"]);
+    cluster
+        .ask("studio", &words!["invite-answer", wrong])
+        .refused(&["attic at attic", "No computer was added"]);
     newcomer.finish().refused(&["refused there"]);
-    cluster.ask("studio", &words!["invite-answer", short]).refused(&["nobody waits"]);
+    cluster.ask("studio", &words!["invite-answer", short]).refused(&["no computer is waiting"]);
 
     let newcomer = cluster.begin("attic", &joining(&cluster, &invite(&cluster, &[])));
     waiting(&cluster);
@@ -219,7 +218,7 @@ fn a_wrong_short_code_and_a_no_let_nobody_in() {
     cluster.start("studio");
     cluster
         .ask("studio", &words!["invite-answer", short])
-        .refused(&["nobody waits", "until the invite is over"]);
+        .refused(&["no computer is waiting", "before the invite ends"]);
     drop(newcomer);
     assert_eq!(roles(&cluster), ["studio"]);
 }
@@ -231,14 +230,14 @@ fn a_person_answers_at_a_terminal_later() {
     let code = invited(&mut cluster);
     let newcomer = Terminal::start(&cluster.home("attic"), &joining(&cluster, &code));
     let short = waiting(&cluster);
-    newcomer.until(&format!("The short code of this joining is {short}. Tell it"));
+    newcomer.until(&format!("The short code is {short}. Tell it"));
     let mut answer = Terminal::start(&cluster.home("studio"), &words!["invite-answer"]);
     assert_eq!(asked(&answer, "Does it show "), short);
     answer.enter("y");
     let (exit, screen) = answer.finish();
     // It asks every second, and may be in already.
     let told =
-        ["attic at attic may come in", "attic at attic is a studio"].iter().any(|text| screen.contains(text));
+        ["attic at attic is approved", "attic at attic is a studio"].iter().any(|text| screen.contains(text));
     assert!(exit == Some(0) && told, "{screen}");
     let (exit, screen) = newcomer.finish();
     assert!(exit == Some(0) && !screen.contains("[y/N]"), "{screen}");
@@ -263,6 +262,6 @@ fn a_script_names_the_one_node_that_comes_in() {
         nodes["nodes"].as_array().expect("a list").iter().any(|node| node["id"] == id.as_str()),
         "{nodes}"
     );
-    cluster.ask("attic", &words!["joining-id"]).refused(&["belongs to a library already"]);
+    cluster.ask("attic", &words!["joining-id"]).refused(&["already belongs to a library"]);
     cluster.ask("studio", &words!["invite", "--expect", id]).failed(2);
 }

@@ -40,7 +40,8 @@ fn who_was_given_up_and_comes_back_frees_what_was_made_up_for() {
     cluster.ask("friend", &words!["config", "quarantine", "1s"]).done();
     // All that is there is wanted elsewhere, by the word of others: its owner is asked.
     cluster.until("friend", "its owner is asked", |status| warns(status, "config brake release"));
-    cluster.until("studio", "it hears that a friend is asked", |status| warns(status, "when its owner says"));
+    cluster
+        .until("studio", "it hears that a friend is asked", |status| warns(status, "Its owner must confirm"));
     cluster.ask("friend", &words!["config", "brake", "release"]).done();
     let deadline = Instant::now() + DEADLINE;
     while !disk::shards(&drive).is_empty() {

@@ -93,7 +93,7 @@ fn work_that_only_a_restored_vault_has_is_named_and_keeps_its_drive() {
     cluster.until("new", "the later work is named", |status| lacks(status, "your library does not know"));
     cluster.ask("new", &words!["watch", "leave-out"]).done();
     cluster.ask("new", &words!["retire", "friend"]);
-    let status = cluster.until("new", "the drive stays", |status| warns(status, "has not heard of"));
+    let status = cluster.until("new", "the drive stays", |status| warns(status, "does not know about"));
     assert!(!lacks(&status, "your library does not know"), "{status:#}");
     assert!(!column(&status["volumes"], "state").contains(&"retired".into()), "{status:#}");
 }

@@ -74,7 +74,7 @@ fn until_copied(cluster: &mut Cluster, landing: &str) {
 }
 
 #[test]
-fn damaged_settings_are_told_mended_from_the_library_and_kept() {
+pub fn damaged_settings_are_told_mended_from_the_library_and_kept() {
     let mut cluster = Cluster::easily_safe();
     let server = WebServer::start();
     let exports = cluster.place("Exports");
@@ -94,7 +94,8 @@ fn damaged_settings_are_told_mended_from_the_library_and_kept() {
     ];
     damage(&mut cluster, &keys);
     assert_told(&cluster, &told);
-    assert!(text(&cluster, &words!["status"]).contains("AT RISK"));
+    assert!(text(&cluster, &words!["status"]).starts_with("This computer needs you."));
+    crate::web::show_overview(&cluster, "studio", "unreadable");
     until_told(&server, "records-unreadable", "begins");
     write(&exports, "two.jpg", b"two");
     until_files(&cluster, "Exports", 2);

@@ -7,7 +7,7 @@ use crate::support::{Cluster, column, eventually, fs, warns};
 use crate::words;
 
 #[test]
-fn a_failing_worker_shows_in_status_doctor_and_metrics() {
+pub fn a_failing_worker_shows_in_status_doctor_and_metrics() {
     let cluster = Cluster::easily_safe();
     let metrics = || Http::of(&cluster, "studio").get("/metrics").text();
     let findings = || column(&cluster.ask("studio", &words!["doctor"]).done()["findings"], "code");
@@ -22,6 +22,7 @@ fn a_failing_worker_shows_in_status_doctor_and_metrics() {
     cluster.ask("studio", &words!["config", "volume.age", "1s"]).done();
 
     cluster.until("studio", "it is reported", |status| warns(status, "has trouble sending alerts"));
+    crate::web::show_overview(&cluster, "studio", "failing-worker");
     assert!(findings().contains(&"worker".into()));
     assert!(metrics().contains("safelight_worker_ok{worker=\"alerts\"} 0"));
     assert!(cluster.said("studio").contains("worker{name=alerts}"));

@@ -37,7 +37,8 @@ impl BacklogReport {
 }
 
 impl Worker for BacklogReport {
-    const JOB: Job = Job { name: "backlog-report", activity: "reporting unsaved files to your other computers" };
+    const JOB: Job =
+        Job { name: "backlog-report", activity: "reporting unsaved files to your other computers" };
 
     fn signals(&self) -> Vec<&Signal> {
         let Library { backlog, watches, .. } = &*self.library;

@@ -90,16 +90,15 @@ fn ways_in(status: &StatusDoc, node: &NodeDoc) -> Vec<String> {
 
 /// Explains which computers a recovery needs. Kits, help and pages all say it in these words; the lines fit on paper.
 pub const WHAT_MUST_SURVIVE: &str = "\
-One computer's address is the way in. The photos are rebuilt from pieces on all
-computers that survive, so turn them all on. Under the usual rule, 3-2-1, any one
-place may be lost, but one place alone may not be enough. With three places, rule
-3-2-2 makes each enough by itself. It takes 3 times the space of the photos and
-must be set before the loss.";
+You need the address of only one computer, but turn on all that survived, because
+each may hold part of the backup. By default, your photos survive the loss of any
+one place. With three places, you can choose in advance to survive the loss of
+two (rule 3-2-2). That needs three times the space of your photos.";
 
 /// Stands above the phrase.
 pub const WARNING: &str = "\
-Keep this page where the photos are not: with a friend, in a bank box. Whoever has
-it can read every photo of this library and own it. Nothing can replace it.";
+Keep this page in another building, such as a friend's home or a bank. Anybody who
+has it can read and control your whole library. Nobody can replace it.";
 
 /// One part of the instructions. Lines fit on paper.
 pub enum Block {

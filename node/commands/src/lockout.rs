@@ -89,10 +89,7 @@ impl Action for Lockout {
             ),
             (
                 app.notifier.has_ways() || others.iter().any(|other| other.parts.0.contains_key(WAYS)),
-                notice!(
-                    "change the mail passwords, topics and addresses of your alerts: {}",
-                    Step::Alerts
-                ),
+                notice!("change the mail passwords, topics and addresses of your alerts: {}", Step::Alerts),
             ),
         ];
         to_do.extend(by_hand.into_iter().filter(|(is_due, _)| *is_due).map(|(_, advice)| advice));

@@ -188,6 +188,7 @@ impl Explain for LostError {
     }
 
     fn next(&self) -> Option<Notice> {
-        matches!(self, Self::IsOnline { .. }).then(|| "turn it off first if you want to report it as lost".into())
+        matches!(self, Self::IsOnline { .. })
+            .then(|| "turn it off first if you want to report it as lost".into())
     }
 }

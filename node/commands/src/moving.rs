@@ -221,7 +221,7 @@ async fn take_drive(
     let label = if was.is_empty() {
         app.engine.core.ask(move |node| node.drive_name(&volume)).await?
     } else {
-        drive_label(Path::new(&was))
+        drive_label(Path::new(&was)).unwrap_or_else(|| was.clone())
     };
     let step = notice!(
         "moving",

@@ -123,6 +123,7 @@ fn without_names(mut status: StatusDoc) -> Result<Value, serde_json::Error> {
     };
     let shoots: Vec<Value> = status.shoots.iter().map(shoot).collect();
     status.shoots.clear();
+    status.summary = None;
     status.not_backed_up.named.clear();
     status.damaged_folders.iter_mut().for_each(|alarm| alarm.folder = REDACTED.into());
     let codes: Value = status.warnings.iter().map(Notice::code).collect();

@@ -80,7 +80,9 @@ impl WayDoc {
     /// All that the owner has to know before passing the link on, in sentences.
     pub fn told(&self) -> Vec<Notice> {
         let mut told = vec![match (self.reach, &self.left) {
-            (Reach::ThisComputer, _) => "It opens only on this computer, so your client cannot open it.".into(),
+            (Reach::ThisComputer, _) => {
+                "It opens only on this computer, so your client cannot open it.".into()
+            }
             (Reach::ThisNetwork, _) => {
                 "It opens only on your local network, so a client elsewhere cannot open it.".into()
             }

@@ -64,18 +64,40 @@ pub enum VolumeArgError {
 
 /// Error from [`parse_size`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("'{0}' is not a valid size. Write a number with KB, MB, GB, TB or KiB, MiB, GiB, TiB, such as 4TB or 1.5TB")]
+#[error(
+    "'{0}' is not a valid size. Write a number with KB, MB, GB, TB or KiB, MiB, GiB, TiB, such as 4TB or 1.5TB"
+)]
 pub struct NotASize(pub String);
+
+/// Writes a folder so that it is read back as a drive's path: a comma is doubled.
+pub fn escape_path(path: &str) -> String {
+    path.replace(',', ",,")
+}
+
+/// Splits a drive at its first single comma, into its path and its options.
+fn split_path(text: &str) -> (String, Option<&str>) {
+    let mut path = String::new();
+    let mut rest = text;
+    while let Some((before, after)) = rest.split_once(',') {
+        path += before;
+        let Some(after) = after.strip_prefix(',') else { return (path, Some(after)) };
+        path.push(',');
+        rest = after;
+    }
+    (path + rest, None)
+}
 
 impl FromStr for VolumeArg {
     type Err = VolumeArgError;
 
     fn from_str(text: &str) -> Result<Self, VolumeArgError> {
-        let mut parts = text.split(',');
-        let path = parts.next().map(str::trim).filter(|p| !p.is_empty()).ok_or(VolumeArgError::NoPath)?;
-        let mut arg =
-            Self { path: as_typed(path.into()), media: None, capacity: None, site: None, drive: None };
-        for part in parts {
+        let (path, options) = split_path(text);
+        if path.trim().is_empty() {
+            return Err(VolumeArgError::NoPath);
+        }
+        let path = as_typed(path.trim_start().into());
+        let mut arg = Self { path, media: None, capacity: None, site: None, drive: None };
+        for part in options.into_iter().flat_map(|options| options.split(',')) {
             let (key, value) =
                 part.split_once('=').ok_or_else(|| VolumeArgError::UnknownPart(part.to_owned()))?;
             match key.trim() {

@@ -33,7 +33,9 @@ pub enum RightsError {
     StudioOnly { what: String },
     #[error("this computer was removed from the library, so it cannot change anything")]
     Removed,
-    #[error("this computer no longer belongs to the library, because the computer that invited it was removed")]
+    #[error(
+        "this computer no longer belongs to the library, because the computer that invited it was removed"
+    )]
     Stranger,
     #[error("this computer is a vault, so it stores encrypted photos but cannot see them")]
     VaultCannotRead,

@@ -114,6 +114,9 @@ pub enum ListsError {
 impl Explain for ListsError {
     fn next(&self) -> Option<Notice> {
         let Self::Incomplete { .. } = self;
-        Some(notice!("`{}` shows which computers are offline. A restore works without the list", Step::Status))
+        Some(notice!(
+            "`{}` shows which computers are offline. A restore works without the list",
+            Step::Status
+        ))
     }
 }

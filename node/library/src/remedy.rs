@@ -12,7 +12,12 @@ use safelight_core::place::{Addition, Journey, Remedy, RollView, UnexplainedLapt
 use safelight_engine::Engine;
 use safelight_engine::workers::drives::arrived_carriers;
 use safelight_proto::record::VolumeFault;
-use safelight_proto::vocabulary::{Rule, Site};
+use safelight_proto::vocabulary::{Media, Rule, Site};
+
+/// The code of the remedies that ask for another drive or place.
+pub const ADD_STORAGE: &str = "add-storage";
+pub const BUILT_IN_DRIVE: &str = "Built-in drive";
+const GB: u64 = 1_000_000_000;
 
 /// The cheapest way to make `rolls` meet `rule`, with this computer's drives by the names that their owner knows.
 pub fn cheapest(
@@ -28,7 +33,7 @@ pub fn cheapest(
     match &mut remedy {
         Remedy::Reconnect { drives, .. } => {
             for (id, (folder, _)) in own {
-                drives.entry(id).and_modify(|name| *name = format!("the drive {}", drive_label(&folder)));
+                drives.entry(id).and_modify(|name| *name = drive_name(&folder));
             }
         }
         Remedy::Raise { volume, limit, .. } if own.contains_key(volume) => {
@@ -36,8 +41,8 @@ pub fn cheapest(
             let step =
                 Step::SetLimit { drive: format!("{},capacity={}", folder.display(), limit.replace(' ', "")) };
             return Some(notice!(
-                "raise the limit of the drive {} to {}: {}",
-                public(&drive_label(folder)),
+                "raise the limit of {} to {}: {}",
+                public(&drive_name(folder)),
                 public(&limit),
                 step
             ));
@@ -49,8 +54,8 @@ pub fn cheapest(
                 && engine.has_reading_key()
             {
                 return Some(notice!(
-                    "keep the carried drive {} as a backup drive: {}",
-                    public(&drive_label(folder)),
+                    "keep {} as a backup drive: {}",
+                    public(&drive_name(folder)),
                     Step::KeepVolume { id: id.short() }
                 ));
             }
@@ -61,9 +66,14 @@ pub fn cheapest(
             });
             if let Some((name, problem)) = refusing {
                 return Some(
-                    notice!("first see to the bucket {}: {}", public(&name), public(problem))
+                    notice!("first fix the problem with the bucket {}: {}", public(&name), public(problem))
                         .offering(Step::Buckets),
                 );
+            }
+            if let Remedy::Add(additions) = &remedy
+                && additions.iter().all(|one| one.site.as_ref() == Some(&engine.site))
+            {
+                return Some(add_storage(additions).offering(Step::AddVolume));
             }
         }
         _ => {}
@@ -71,10 +81,23 @@ pub fn cheapest(
     Some(advise(&remedy))
 }
 
-/// What people call the drive with a volume's folder: its label where pages chose that folder, else the whole path.
-pub fn drive_label(folder: &Path) -> String {
-    let drive = folder.parent().filter(|_| folder.ends_with("Safelight")).and_then(Path::file_name);
-    drive.unwrap_or(folder.as_os_str()).display().to_string()
+/// The label of the drive that has `folder`, where the path shows it. Reads no disk, because the drive may be unplugged or hang.
+pub fn drive_label(folder: &Path) -> Option<String> {
+    let home = std::env::home_dir();
+    let user = home.as_deref().and_then(Path::file_name);
+    // Pages put the backup into a folder of this name at the top of a drive, or in the user's home.
+    let top = folder.parent().filter(|_| folder.ends_with("Safelight"));
+    if top.is_some() && top == home.as_deref() {
+        return Some(BUILT_IN_DRIVE.into());
+    }
+    let below_mounts =
+        ["/Volumes", "/run/media", "/media"].iter().find_map(|all| folder.strip_prefix(all).ok());
+    let mounted = below_mounts.and_then(|rest| rest.iter().find(|name| Some(*name) != user));
+    top.and_then(Path::file_name).or(mounted).map(|name| name.display().to_string())
+}
+
+fn drive_name(folder: &Path) -> String {
+    drive_label(folder).unwrap_or_else(|| format!("the drive {}", folder.display()))
 }
 
 /// Words a remedy, with the steps that carry it out.
@@ -91,7 +114,7 @@ pub fn advise(remedy: &Remedy) -> Notice {
             )
         }
         Remedy::Wait { millis } => notice!(
-            "leave your computers on: the trash frees enough room in {}",
+            "leave your computers on. The trash will free enough room in {}",
             public(&about(Duration::from_millis(*millis)))
         ),
         Remedy::Raise { name, limit, .. } => notice!(
@@ -109,12 +132,11 @@ pub fn advise(remedy: &Remedy) -> Notice {
         Remedy::Add(additions) => {
             let needs_site = additions.iter().any(|addition| addition.site.is_none());
             let step = if needs_site { Step::Invite } else { Step::Nodes };
-            notice!("add {}", public(&additions.iter().map(drive).collect::<Vec<_>>().join(", and ")))
-                .offering(step)
+            add_storage(additions).offering(step)
         }
         Remedy::BringBack => notice!(
-            "turn on your computers and plug in all drives: what is missing may be on them. If not, `{}` \
-             also reads damaged pieces.",
+            "turn on your computers and plug in all drives, because the missing photos may be on them. If that does \
+             not help, you may be able to rescue them from damaged data: {}",
             Step::Salvage
         )
         .offering(Step::Nodes),
@@ -123,24 +145,24 @@ pub fn advise(remedy: &Remedy) -> Notice {
             notice!("Turn on or plug in: {}.", public(&whom)).offering(Step::Nodes)
         }
         Remedy::Await(names) if names.is_empty() => notice!(
-            "No drive is missing, but a studio needs free room to make new pieces. If `{}` shows its drives nearly full, make \
-             room there, raise their limit, or add a drive.",
+            "No drive is missing, but a studio needs free space to rebuild the backup. If its drives are nearly full, \
+             make room, raise their limit, or add a drive: {}",
             Step::Volumes
         ),
         Remedy::Await(names) => notice!(
-            "Turn on or plug in: {}. If it will not come back, say so with `{}` for a computer, or `{}` for a drive.",
+            "Turn on or plug in: {}. If a computer is gone for good: {}. If a drive is gone for good: {}",
             public(&named(names, "")),
             Step::Lost,
             Step::LostVolume { id: "ID".into() }
         ),
         Remedy::Accept { vault } => notice!(
-            "{} took in more than others keep before a studio accepts it. Look at it on a studio: {}",
+            "Photos imported on {} are waiting for your approval. Review them on a studio: {}",
             public(&vault),
             Step::Inbox
         ),
         Remedy::StartStudio => notice!(
-            "Your drives are enough, but only a studio can make the missing pieces, and no studio with a working \
-             drive answers. Turn one on, or give it a drive with `{}` there.",
+            "You have enough drives, but only a studio can rebuild the backup, and no studio with a working drive is \
+             online. Turn one on, or add a drive to it: {}",
             Step::AddVolume.there()
         ),
         Remedy::Fix { drive, fault } => explain_fault(drive, *fault),
@@ -160,7 +182,7 @@ pub fn laptop_answers(laptop: &UnexplainedLaptop, argument: &str) -> Notice {
     let sites = Vec::from_iter(laptop.sites.iter().map(Site::name)).join(" or ");
     let stays = Step::Moved { node: argument.to_owned() };
     let never =
-        notice!("if you never take {} to {}, say so: {}", public(&laptop.name), public(&sites), stays);
+        notice!("if you never take {} to {}, confirm that: {}", public(&laptop.name), public(&sites), stays);
     if laptop.studios.is_empty() {
         return never;
     }
@@ -206,20 +228,56 @@ pub fn explain_fault(drive: &str, fault: VolumeFault) -> Notice {
     text.offering(Step::Volumes)
 }
 
-fn drive(addition: &Addition) -> String {
-    let site = addition.site.as_ref().map_or("another place", |site| site.name());
-    let kind = match addition.not.is_empty() {
-        true => String::new(),
-        false => format!(", of another kind than {}", list(addition.not.iter().map(|media| media.word()))),
-    };
-    format!("a drive with {} of room at {site}{kind}", gigabytes(addition.bytes))
+/// Asks for drives at known places first, then for new places.
+fn add_storage(additions: &[Addition]) -> Notice {
+    let (local, off_site): (Vec<_>, Vec<_>) = additions.iter().partition(|addition| addition.site.is_some());
+    let mut wanted = Vec::from_iter(local.into_iter().map(describe_drive));
+    if let Some(largest) = off_site.iter().max_by_key(|addition| addition.bytes) {
+        let copies = match off_site.len() {
+            1 => "an off-site copy".to_owned(),
+            count => format!("{count} off-site copies"),
+        };
+        let choices = if largest.not.contains(&Media::Cloud) {
+            "a friend's computer, or a drive in another building"
+        } else {
+            "cloud storage, or a friend's computer"
+        };
+        wanted.push(format!("{copies}{}: {choices}", free_space(largest)));
+    }
+    notice!("add {}", public(&wanted.join(", and "))).coded(ADD_STORAGE)
+}
+
+fn describe_drive(addition: &Addition) -> String {
+    let site = addition.site.as_ref().map_or("", Site::name);
+    let drive = format!("a backup drive{} at {site}", free_space(addition));
+    if addition.not.is_empty() {
+        return drive;
+    }
+    let types = Vec::from_iter(addition.not.iter().map(|media| media_name(*media)));
+    format!("{drive} (not another {})", types.join(" or "))
+}
+
+/// Any drive has a gigabyte, so less is not worth mentioning.
+fn free_space(addition: &Addition) -> String {
+    if addition.bytes < GB { String::new() } else { format!(" with {} free", gigabytes(addition.bytes)) }
+}
+
+fn media_name(media: Media) -> &'static str {
+    match media {
+        Media::Ssd => "SSD",
+        Media::Hdd => "hard disk",
+        Media::Usb => "USB drive",
+        Media::Nas => "NAS",
+        Media::Cloud => "cloud disk",
+        other => other.word(),
+    }
 }
 
 fn journey(journey: &Journey) -> Notice {
     match journey {
         Journey::Computer { name, to } => {
             notice!(
-                "take {} to {}, then say: {}",
+                "take {} to {}, then confirm that it has arrived: {}",
                 public(&name),
                 public(&to),
                 Step::Moved { node: name.clone() }
@@ -237,7 +295,6 @@ fn named(names: &BTreeSet<String>, if_none: &str) -> String {
 
 /// Decimal gigabytes, rounded up: "180 GB", "0.4 GB".
 fn gigabytes(bytes: u64) -> String {
-    const GB: u64 = 1_000_000_000;
     if bytes >= 10 * GB {
         return format!("{} GB", bytes.div_ceil(GB));
     }
@@ -247,8 +304,6 @@ fn gigabytes(bytes: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use safelight_proto::vocabulary::{Media, Site};
-
     use super::*;
 
     #[test]
@@ -257,10 +312,10 @@ mod tests {
             |site: Option<&str>, not| Addition { site: site.and_then(Site::new), not, bytes: 4_210_000_000 };
         let known = advise(&Remedy::Add(vec![at(Some("another place"), vec![])]));
         assert!(known.steps().eq([&Step::Nodes]));
-        assert_eq!(known.as_str(), "add a drive with 4.3 GB of room at another place");
+        assert_eq!(known.as_str(), "add a backup drive with 4.3 GB free at another place");
         let two = advise(&Remedy::Add(vec![at(Some("studio"), vec![]), at(None, vec![Media::Ssd])]));
-        let text = "add a drive with 4.3 GB of room at studio, and a drive with 4.3 GB of room at another place, \
-                    of another kind than ssd";
+        let text = "add a backup drive with 4.3 GB free at studio, and an off-site copy with 4.3 GB free: cloud storage, \
+                    or a friend's computer";
         assert_eq!(two.as_str(), text);
         assert!(two.steps().eq([&Step::Invite]));
     }
@@ -274,6 +329,14 @@ mod tests {
     }
 
     #[test]
+    fn a_drive_is_called_by_the_label_in_its_path() {
+        for path in ["/media/anna/My Passport/Safelight", "/Volumes/My Passport/Backups/photos"] {
+            assert_eq!(drive_label(Path::new(path)).as_deref(), Some("My Passport"));
+        }
+        assert_eq!(drive_label(Path::new("/srv/backup")), None);
+    }
+
+    #[test]
     fn journeys_are_one_sentence() {
         let to = Site::new("bank").unwrap();
         let journeys = [
@@ -283,7 +346,7 @@ mod tests {
         let advice = advise(&Remedy::Carry(journeys.into()));
         assert_eq!(
             advice.as_str(),
-            "take my nas to bank, then say: safelight moved 'my nas'; unplug usb and take it to bank"
+            "take my nas to bank, then confirm that it has arrived: safelight moved 'my nas'; unplug usb and take it to bank"
         );
         assert_eq!(
             Vec::from_iter(advice.steps().cloned()),

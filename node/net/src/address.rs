@@ -181,8 +181,11 @@ impl FromStr for Endpoint {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let wrong =
-            || format!("'{text}' is not a valid address. Write HOST or HOST:PORT, such as studio.example.org:3210");
+        let wrong = || {
+            format!(
+                "'{text}' is not a valid address. Write HOST or HOST:PORT, such as studio.example.org:3210"
+            )
+        };
         let (host, port) = match text.rsplit_once(':') {
             // An IPv6 address without brackets has no port behind it.
             Some((host, port)) if host.ends_with(']') || !host.contains(':') => {

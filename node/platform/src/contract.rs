@@ -163,10 +163,7 @@ fn reads_back(folder: &Path) -> io::Result<Outcome> {
     direct::read_through(&file, |piece| read.extend_from_slice(piece))?;
     let is_tail_right = direct::Reader::new(&file, end).read(end - 5..end, end)? == &bytes[bytes.len() - 5..];
     require(read == bytes && is_tail_right, "the data read back differently")?;
-    Ok(holds_or(
-        direct::read_start(&path)?,
-        "reads from it are cached in memory, so damage is noticed later",
-    ))
+    Ok(holds_or(direct::read_start(&path)?, "reads from it are cached in memory, so damage is noticed later"))
 }
 
 fn renames(folder: &Path) -> io::Result<Outcome> {
@@ -210,7 +207,8 @@ fn locks(folder: &Path) -> io::Result<Outcome> {
     require(is_kept_out && file::is_locked(&second)?, "both got it")?;
     second.read_exact_at(&mut [0], 0)?;
     drop(first);
-    require(soon(|| Ok(file::try_lock(&second).is_ok()))?, "a lock stays after its program has ended").map(|()| Outcome::Holds)
+    require(soon(|| Ok(file::try_lock(&second).is_ok()))?, "a lock stays after its program has ended")
+        .map(|()| Outcome::Holds)
 }
 
 fn sees_edits(folder: &Path) -> io::Result<Outcome> {

@@ -18,7 +18,7 @@ use super::{
     volumes, watch, working,
 };
 
-/// Keeps a photographer's work safe: every shoot survives the loss of any single place, and you can prove it.
+/// Backs up a photographer's work, so that it survives the loss of any one place.
 #[derive(Debug, Parser)]
 #[command(name = "safelight", version, propagate_version = true, max_term_width = 100)]
 #[command(subcommand_required = true, arg_required_else_help = true, after_help = AFTER_HELP)]
@@ -35,8 +35,8 @@ const AFTER_HELP: &str = "\
 Start here:
   safelight demo                              see a studio burn down and every photo come back
   safelight open                              do all of this in your browser
-  safelight setup                             set this computer up: it asks what it needs
-  safelight ingest /media/card --shoot Smith  take photos in
+  safelight setup                             set up this computer in the terminal
+  safelight ingest /media/card --shoot Smith  import photos
   safelight status                            is everything safe?
 
 Exit codes:
@@ -54,10 +54,10 @@ pub struct GlobalArgs {
     /// Print one JSON document for scripts
     #[arg(long, global = true)]
     pub json: bool,
-    /// How long to wait for computers that do not answer [default: 60s; a recovery outlasts outages]
+    /// How long to wait for offline computers [default: 60s; a recovery waits longer]
     #[arg(long, global = true, value_name = "TIME", value_parser = values::duration)]
     pub timeout: Option<Duration>,
-    /// Say more about what happens; twice for everything
+    /// Show more detail; give it twice for everything
     #[arg(short, long, global = true, action = ArgAction::Count)]
     pub verbose: u8,
 }
@@ -71,42 +71,42 @@ impl GlobalArgs {
 /// The commands.
 #[derive(Debug, Subcommand)]
 pub enum Verb {
-    /// Watch it work: three places on this computer, the studio destroyed, every photo back
+    /// Simulate three places on this computer, destroy one, and recover every photo
     Demo(demo::DemoArgs),
-    /// Open the dashboard in your browser; on a new computer it sets Safelight up
+    /// Open Safelight in your browser, or set it up there
     Open(open::OpenArgs),
-    /// Set this computer up: asks what it needs, and has Safelight start by itself
+    /// Set up this computer by answering questions in the terminal
     Setup(setup::SetupArgs),
     /// Create a new library on this computer
     Init(init::InitArgs),
     /// Run Safelight on this computer, until Ctrl-C
     Run(run::RunArgs),
-    /// Have Safelight start by itself on this computer
+    /// Start Safelight automatically on this computer
     #[command(subcommand)]
     Service(service::ServiceVerb),
     /// Keep Safelight running, with an icon that shows whether all is safe; Windows and macOS start this at login
     #[command(hide = true)]
     Tray(tray::TrayArgs),
-    /// Make a code that lets one more computer into the library
+    /// Create a code that adds another computer to the library
     Invite(invite::InviteArgs),
-    /// Let in a new studio that waits for your answer, or refuse it
+    /// Approve or refuse a new studio
     InviteAnswer(invite_answer::AnswerArgs),
-    /// Add this computer to the library that a code is for
+    /// Add this computer to a library, with an invite code
     Join(join::JoinArgs),
     /// Print the id that this computer will join with, for `invite --expect`
     JoiningId,
-    /// Take photos in from cards, folders and files
+    /// Import photos from cards, folders and files
     Ingest(ingest::IngestArgs),
-    /// Unmount memory cards, so that you can pull them out
+    /// Eject memory cards
     Eject(eject::EjectArgs),
-    /// Is everything safe, and what is there to do?
+    /// Show whether everything is safe, and what to do
     Status(status::StatusArgs),
-    /// Have memory cards, or whatever appears in a folder, taken in without asking
+    /// Back up folders or import memory cards automatically
     #[command(subcommand)]
     Watch(watch::WatchVerb),
-    /// List, make or remove the folders that phones fill by themselves
+    /// List, create or remove the folders that phones upload to
     Landing(landing::LandingArgs),
-    /// See how the working folder stands, or put shoots there
+    /// Check the working folder, restore files to it, or free space
     Working(working::WorkingArgs),
     /// Show or change how files are named in the working folder
     Naming(naming::NamingArgs),
@@ -119,72 +119,72 @@ pub enum Verb {
     Files(files::FilesArgs),
     /// List the versions of an edited file
     Versions(files::VersionsArgs),
-    /// List the folders that can come back as they were, and their moments
+    /// List the folders that can be restored, and their snapshots
     History(history::HistoryArgs),
-    /// Thin out old versions, or see what that would gain
+    /// Remove old versions, or see how much space that would free
     Thin(thin::ThinArgs),
     /// Find photos by name, date, camera or where they were taken
     Find(find::FindArgs),
-    /// Write small JPEGs of a shoot, to look through it at once
+    /// Write small JPEG previews of a shoot
     Previews(previews::PreviewsArgs),
-    /// Make a link with which a client sees and downloads photos
+    /// Create a link for a client to view and download photos
     Send(links::SendArgs),
     /// List the links for clients, or end one
     Links(links::LinksArgs),
     /// List the computers of the library, and how they are connected
     Nodes(nodes::NodesArgs),
-    /// Find out what keeps computers apart, and what to do about it
+    /// Diagnose connection problems
     Doctor(doctor::DoctorArgs),
     /// List the drives of the library
     #[command(visible_alias = "drives")]
     Volumes,
-    /// Bring photos back into a folder
+    /// Restore photos to a folder
     Restore(restore::RestoreArgs),
-    /// Get the library back on a new computer, from the recovery phrase and the computers that survive
+    /// Recover your library on a new computer, with the recovery phrase
     Recover(recover::RecoverArgs),
-    /// Read everything on this computer's drives and check it; what is damaged is repaired
+    /// Check everything on this computer's drives, and repair any damage
     Verify(verify::VerifyArgs),
-    /// Rehearse the loss of a place: really rebuild photos without it
+    /// Test a restore without one of your places
     Drill(drill::DrillArgs),
-    /// Delete a shoot or some of its files; you can take them back for a while
+    /// Move a shoot or some of its files to the trash
     Delete(trash::DeleteWithCopies),
-    /// List what is deleted, and how long you can take it back
+    /// List deleted photos, and how long you can restore them
     Trash,
-    /// See what vaults took in, and accept or refuse it
+    /// Accept or refuse photos that were imported on vaults
     Inbox(inbox::InboxArgs),
-    /// Take deleted photos back
+    /// Restore photos from the trash
     Undelete(trash::DeleteArgs),
-    /// Say that a computer or a whole place is gone for good, so that repairs begin at once
+    /// Report a computer or a place as lost, so that repairs begin at once
     Lost(lost::LostArgs),
-    /// Add a drive to this computer, unplug one, or let one go
+    /// Add, eject or retire a drive
     #[command(subcommand, visible_alias = "drive")]
     Volume(volume::VolumeVerb),
     /// Use a storage bucket at a cloud provider as a place
     #[command(subcommand)]
     Bucket(bucket::BucketVerb),
-    /// Let a computer leave: its drives are emptied first
+    /// Retire a computer, after moving its backup elsewhere
     Retire(retire::NodeArg),
-    /// Shut out a stolen computer, for good
+    /// Remove a stolen computer, and block it permanently
     Remove(remove::RemoveArgs),
     /// Give this studio a new key, if somebody else may have a copy of its data folder
     Rekey(rekey::RekeyArgs),
-    /// Take over the set-up and the working folder of a studio that is gone
+    /// Take over the settings and folders of another studio
     Takeover(takeover::TakeoverArgs),
-    /// List the others whose backups this computer keeps
+    /// List the people whose backups this computer keeps
     Guests(guests::GuestsArgs),
     /// End the client links and sign-ins of all studios, if somebody else may have a studio's data
     Lockout,
-    /// Say that a computer has arrived at its place, or why it was seen at another
+    /// Confirm that a computer has arrived at its place, or explain why it was at another
     Moved(retire::MovedArgs),
-    /// What would happen if drives came, left or were lost? Changes nothing
+    /// Preview the effect of adding, retiring or losing drives
     #[command(subcommand)]
     Plan(plan::PlanVerb),
-    /// Bring photos back from bare drives, without any running computer
+    /// Rescue photos directly from backup drives, without any other computer
     Salvage(salvage::SalvageArgs),
-    /// Show or change how well your photos are to be protected
+    /// Show or change how many copies your photos need
     #[command(subcommand)]
     Rule(rule::RuleVerb),
-    /// Make the page for your drawer: the recovery phrase, and what to do with it
+    /// Create a page to print, with the recovery phrase and instructions
     Kit(kit::KitArgs),
     /// Show or change this computer's settings
     Config(config::ConfigArgs),
@@ -193,10 +193,10 @@ pub enum Verb {
     /// Check that you still have the sheet with your 24 words
     #[command(subcommand)]
     Phrase(phrase_check::PhraseVerb),
-    /// Choose how you are told when something needs you: by e-mail, on your phone, on this screen
+    /// Set up alerts by e-mail, on your phone or on this screen
     #[command(subcommand)]
     Notify(notify::NotifyVerb),
-    /// Write a file for whoever helps you: how things stand, without names of shoots or photos
+    /// Write a diagnostic file, without names of shoots or photos
     SupportBundle(support_bundle::BundleArgs),
     /// Print a script that completes commands and shoot names in your shell
     Completions(manual::CompletionsArgs),

@@ -22,7 +22,7 @@ use super::{secret, values};
 /// `bucket`
 #[derive(Debug, Subcommand)]
 pub enum BucketVerb {
-    /// Add a bucket as a place, or take one over from another computer
+    /// Add a bucket as an off-site place, or take one over from another computer
     #[command(
         after_help = "Example: safelight bucket add https://s3.eu-central-003.backblazeb2.com/my-photos \\\n           \
                             --site cloud --capacity 2TB --keys-file keys.txt --lock"
@@ -34,7 +34,7 @@ pub enum BucketVerb {
         /// The name of its place, such as cloud
         #[arg(long, visible_alias = "place", value_name = "PLACE", value_parser = values::name)]
         site: Option<String>,
-        /// What lists call it, if not by the name in its address
+        /// Its name in lists [default: the name in its address]
         #[arg(long, value_parser = values::name)]
         name: Option<String>,
         /// On a vault: a code from `safelight invite` on a studio
@@ -58,7 +58,7 @@ pub enum BucketVerb {
     },
     /// Show what each bucket holds, and its downloads and requests this month
     List,
-    /// List this computer's buckets now, and read a sample of each
+    /// Check this computer's buckets now: list their files and read a sample
     Check,
 }
 
@@ -67,24 +67,24 @@ pub struct AccessArgs {
     /// The bucket's key id and secret on two lines, or an AWS credentials file; without it you are asked
     #[arg(long, value_name = "FILE|-", value_hint = ValueHint::FilePath, requires = "address")]
     keys_file: Vec<PathBuf>,
-    /// The bucket's region, where neither its address nor its server tells it
+    /// The bucket's region, if Safelight cannot detect it
     #[arg(long, requires = "address")]
     region: Vec<String>,
-    /// The certificate that signed that of an S3 server of your own, as a PEM file
+    /// The certificate authority of your own S3 server, as a PEM file
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, requires = "address")]
     certificate: Vec<PathBuf>,
 }
 
 #[derive(Debug, Args)]
 pub struct TermsArgs {
-    /// The most to store there and pay for, such as 2TB
+    /// The storage limit, such as 2TB
     #[arg(long, value_name = "SIZE", value_parser = parse_capacity)]
     capacity: Option<u64>,
-    /// Lock its files for 90 days or TIME, again and again, so that no thief can erase them. Nor can you: deleted photos are paid
-    /// for that much longer
+    /// Lock its files for 90 days or TIME, renewed automatically, so that a thief cannot erase them. You pay for deleted photos
+    /// until their locks expire
     #[arg(long, value_name = "TIME|off", num_args = 0..=1, require_equals = true, default_missing_value = "on", value_parser = lock_seconds)]
     lock: Option<u64>,
-    /// Keep so much there that the bucket alone brings everything back
+    /// Keep a complete copy there, so that the bucket alone can restore everything
     #[arg(long, value_name = "on|off", num_args = 0..=1, require_equals = true, default_missing_value = "on", value_parser = BoolishValueParser::new(), hide_possible_values = true)]
     whole: Option<bool>,
     /// How much of it is downloaded and checked each month [default: 1%]

@@ -102,8 +102,7 @@ impl Client {
                 Line::Error { error, .. }
                     if is_rejected && matches!(error.code.as_str(), "" | "not-a-command") =>
                 {
-                    let older =
-                        "the running Safelight is older than this command; nothing was changed";
+                    let older = "the running Safelight is older than this command; nothing was changed";
                     return Err(Failure::usage(older).next("restart it with this version"));
                 }
                 Line::Error { error, exit } => {

@@ -14,7 +14,7 @@ use crate::demo::{self, DemoDoc, StepDoc};
 /// `demo`
 #[derive(Debug, Args)]
 pub struct DemoArgs {
-    /// Photos to use; made up when left out
+    /// Photos to use [default: generated ones]
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     photos: Option<PathBuf>,
 }

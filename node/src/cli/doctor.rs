@@ -16,7 +16,7 @@ use super::self_test::self_test;
 /// `doctor`
 #[derive(Debug, Args)]
 pub struct DoctorArgs {
-    /// Instead, check that this computer and its drives do what Safelight relies on; or the drives of these folders
+    /// Instead, test this computer and its drives, or the drives of these folders
     #[arg(long, value_name = "FOLDER", num_args = 0.., value_hint = ValueHint::DirPath)]
     self_test: Option<Vec<PathBuf>>,
 }

@@ -22,10 +22,10 @@ use super::verify::safety;
 #[derive(Debug, Args)]
 #[command(after_help = "Example: safelight drill --without studio")]
 pub struct DrillArgs {
-    /// Do as if this place were gone
+    /// Test as if this place were gone
     #[arg(long, value_name = "PLACE", value_parser = values::site)]
     without: Site,
-    /// Rebuild so many files, picked at random from all shoots [default: 100]
+    /// Rebuild this many files, picked at random from all shoots [default: 100]
     #[arg(long, value_name = "N", conflicts_with = "all", value_parser = clap::value_parser!(u64).range(1..))]
     sample: Option<u64>,
     /// Rebuild every file
@@ -107,13 +107,7 @@ fn bad_piece(failed: &DrillFailureDoc) -> String {
     let (Some(index), Some(node)) = (failed.index, &failed.node) else { return error };
     let site = failed.site.as_deref().unwrap_or_default();
     let roll: String = failed.roll.iter().flat_map(|roll| roll.chars()).take(8).collect();
-    format!("piece {index} of {roll} on {} ({}): {error}", plain(node), plain(site))
-}
-
-/// In `status`, beside what needs attention: drills that failed.
-pub(super) fn alarms(document: &StatusDoc) -> String {
-    let failed = document.drills.iter().filter(|drill| !drill.passed);
-    failed.map(|drill| format!("- A DRILL FAILED {}\n", certificate(drill))).collect()
+    format!("piece {index} of batch {roll} on {} ({}): {error}", plain(node), plain(site))
 }
 
 /// In `status --details`: every place and its last drill.
@@ -128,14 +122,9 @@ pub(super) fn drills(document: &StatusDoc) -> String {
     if document.shoots.is_empty() || sites.len() < 2 {
         return String::new();
     }
-    let mut text = String::from("\nDrills\n");
+    let mut text = String::from("\nRestore tests\n");
     for drill in &document.drills {
-        let (without, age) = (plain(&drill.without), ago(drill.age_seconds));
-        text += &match drill.passed {
-            true => format!("  {}\n", certificate(drill)),
-            false => format!("  without {without}: FAILED {age}, see above\n"),
-        };
-        sites.retain(|site| site.to_lowercase() != drill.without.to_lowercase());
+        text += &format!("  {}\n", certificate(drill));
     }
     for site in sites {
         let command = format!("safelight drill {}", option("--without", site));
@@ -198,8 +187,7 @@ mod tests {
     #[test]
     fn what_passed_is_one_sentence() {
         let text = shown(document(), "safe");
-        let first =
-            "Without studio: 100 of 2,412 files came back, every byte right (3.2 GB), from cloud and friend.";
+        let first = "Without studio: 100 of 2,412 files came back intact (3.2 GB), from cloud and friend.";
         assert_eq!(text.lines().next(), Some(first));
         let all = shown(DrillResult { files_tested: 2_412, all: true, ..document() }, "safe");
         assert!(all.starts_with("Without studio: all 2,412 files came back"), "{all}");
@@ -263,7 +251,8 @@ mod tests {
         let text = certificate(&drill);
         assert_eq!(text, "without studio: all came back 3 days ago (100 of 2,412 files tested)");
         assert!(
-            certificate(&CertificateDoc { outdated: true, ..drill.clone() }).contains("photos came since")
+            certificate(&CertificateDoc { outdated: true, ..drill.clone() })
+                .contains("photos were added since")
         );
         let failed = certificate(&CertificateDoc { passed: false, failed: 2, ..drill });
         assert!(failed.contains("3 days ago: 2 files or pieces were not right"), "{failed}");

@@ -28,7 +28,7 @@ pub struct FilesArgs {
     /// List a working, watched or imported folder, as `history` names it
     #[arg(long, value_name = "FOLDER", conflicts_with = "shoot", value_parser = super::values::folder)]
     folder: Option<String>,
-    /// With --folder: that of this computer
+    /// With --folder: the computer that the folder is on
     #[arg(long, value_name = "COMPUTER", requires = "folder")]
     from: Option<String>,
     #[command(flatten)]

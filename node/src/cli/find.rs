@@ -30,22 +30,22 @@ pub struct FindArgs {
     /// A part of the camera's name
     #[arg(long)]
     camera: Option<String>,
-    /// With at least so many stars
+    /// With at least this many stars
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=5))]
     stars: Option<u8>,
-    /// Of this kind; several with commas
+    /// Of this file type; separate several with commas
     #[arg(long, value_enum, value_delimiter = ',')]
     kind: Vec<Kind>,
     /// A part of the shoot's name
     #[arg(long, add = complete::shoots())]
     shoot: Option<String>,
-    /// Taken near this place, as maps write it
+    /// Taken near this latitude and longitude
     #[arg(long, value_name = "LATITUDE,LONGITUDE", value_parser = position, allow_hyphen_values = true)]
     near: Option<Position>,
-    /// How near
+    /// The maximum distance
     #[arg(long, value_name = "DISTANCE", default_value = "5km", value_parser = metres, requires = "near")]
     within: u32,
-    /// List so many
+    /// The maximum number of results
     #[arg(long, value_name = "N", default_value_t = DEFAULT_LIMIT, value_parser = clap::value_parser!(u32).range(..=i64::from(MAX_LIMIT)))]
     limit: u32,
 }

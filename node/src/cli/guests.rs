@@ -31,17 +31,17 @@ enum GuestVerb {
     },
     /// Ask a guest to move elsewhere within 30 days
     Notice(GuestArg),
-    /// Take a notice back
+    /// Withdraw a notice
     Keep(GuestArg),
-    /// Agree that what a guest has deleted or moved is erased here
+    /// Confirm that files which a guest has deleted or moved are erased here
     Release(GuestArg),
-    /// End the hosting, once the guest has moved or the notice has run out
+    /// Stop hosting a guest, once they have moved or the notice has ended
     Remove(GuestArg),
 }
 
 #[derive(Debug, Args)]
 struct GuestArg {
-    /// The guest, as the list names it
+    /// The guest's name
     guest: String,
 }
 
@@ -55,7 +55,8 @@ pub fn guests(args: GuestsArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     });
     global.ask(Guests { change }, |all: &GuestsDoc| match all.guests.is_empty() {
         true => {
-            "This computer has no guests. To keep a backup for somebody, use their invite: safelight join\n".into()
+            "This computer has no guests. To keep a backup for somebody, use their invite: safelight join\n"
+                .into()
         }
         false => all.guests.iter().map(lines).collect(),
     })

@@ -1,4 +1,4 @@
-//! The program's own `--help`, with its commands under headings.
+//! The program's own help: `-h` lists the daily commands, and `--help` lists all of them under headings.
 
 use std::fmt::Write;
 
@@ -17,13 +17,31 @@ const GROUPS: [(&str, &str); 7] = [
     ("Settings and help", "config rule notify people completions man help"),
 ];
 
-/// The command line, with a help page that lists [`GROUPS`]. Clap itself has one heading for all commands.
+const SHORT_FOOTER: &str = "\
+New here? `safelight open` sets Safelight up in your browser.
+To see all commands: safelight --help
+To learn about one:  safelight COMMAND --help
+";
+
+/// The command line, with a help page that lists all [`GROUPS`].
 pub fn grouped() -> Command {
+    let style = *Cli::command().get_styles().get_header();
+    let page = format!("{}\n{style}Options:{style:#}\n{{options}}{{after-help}}", list(&GROUPS));
+    Cli::command().help_template(page)
+}
+
+/// The command line, with a help page that fits a screen of 80 by 24 characters.
+pub fn short() -> Command {
+    Cli::command().help_template(format!("{}\n{SHORT_FOOTER}", list(&GROUPS[..1])))
+}
+
+/// The start of a help template. Clap itself has one heading for all commands.
+fn list(groups: &[(&str, &str)]) -> String {
     let mut program = Cli::command();
     program.build();
     let style = *program.get_styles().get_header();
     let mut page = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
-    for (heading, names) in GROUPS {
+    for (heading, names) in groups {
         let commands = names.split(' ').filter_map(|name| program.find_subcommand(name)).cloned();
         let mut list = Command::default()
             .subcommands(commands.enumerate().map(|(order, command)| command.display_order(order)))
@@ -33,8 +51,7 @@ pub fn grouped() -> Command {
         let list = list.render_help().ansi().to_string();
         let _ = write!(page, "\n{style}{heading}:{style:#}\n  {}\n", list.trim());
     }
-    let _ = write!(page, "\n{style}Options:{style:#}\n{{options}}{{after-help}}");
-    Cli::command().help_template(page)
+    page
 }
 
 #[cfg(test)]
@@ -54,6 +71,13 @@ mod tests {
         all.sort_unstable();
         listed.sort_unstable();
         assert_eq!(listed, all);
+    }
+
+    #[test]
+    fn the_short_help_fits_one_screen() {
+        let page = short().render_help().to_string();
+        assert!(page.lines().count() < 24 && page.lines().all(|line| line.chars().count() <= 80), "{page}");
+        assert!(page.contains("\n  status ") && page.contains("safelight --help"), "{page}");
     }
 
     #[test]

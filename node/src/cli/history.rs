@@ -26,7 +26,7 @@ pub struct TimeArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "Example: safelight history Photos --as-of yesterday")]
 pub struct HistoryArgs {
-    /// List the moments of this folder: its path, or its last name
+    /// List the snapshots of this folder, given by its path or name
     #[arg(value_parser = super::values::folder)]
     folder: Option<String>,
     /// Only the folders of this computer

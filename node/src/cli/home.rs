@@ -20,8 +20,10 @@ impl GlobalArgs {
         match (&self.home, env::home_dir()) {
             (Some(home), _) => Ok(home.clone()),
             (None, Some(own)) if !own.as_os_str().is_empty() => Ok(own.join(".safelight")),
-            _ => Err(Failure::usage("this user has no home folder")
-                .next("name Safelight's folder: --home DIR")),
+            _ => {
+                Err(Failure::usage("this user has no home folder")
+                    .next("name Safelight's folder: --home DIR"))
+            }
         }
     }
 

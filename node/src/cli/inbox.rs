@@ -16,7 +16,7 @@ use super::{complete, trash, values};
 /// `inbox`
 #[derive(Debug, Args)]
 pub struct InboxArgs {
-    /// Only lists it when left out.
+    /// Without a command, the inbox is listed.
     #[command(subcommand)]
     verb: Option<InboxVerb>,
 }
@@ -24,24 +24,24 @@ pub struct InboxArgs {
 /// What becomes of it.
 #[derive(Debug, Subcommand)]
 enum InboxVerb {
-    /// Keep what vaults took into a shoot like any other photos
+    /// Accept the photos that vaults imported into a shoot
     Accept {
         /// The shoot, by name or id
         #[arg(required_unless_present = "all", conflicts_with = "all", value_parser = values::shoot, add = complete::shoots())]
         shoot: Option<String>,
-        /// All that vaults took in
+        /// Everything that vaults imported
         #[arg(long)]
         all: bool,
-        /// Only what this vault took in, by name or id; needed where several took photos into the shoot
+        /// Only photos from this vault, by name or id; needed if several vaults imported into the shoot
         #[arg(long, value_name = "VAULT", value_parser = values::name)]
         from: Option<String>,
     },
-    /// Put what a vault took into a shoot into the trash; the rest of the shoot stays
+    /// Move the photos that a vault imported into a shoot to the trash; the rest of the shoot stays
     Refuse {
         /// The shoot, by name or id
         #[arg(value_parser = values::shoot, add = complete::shoots())]
         shoot: String,
-        /// The vault, by name or id; needed where several took photos into the shoot
+        /// The vault, by name or id; needed if several vaults imported into the shoot
         #[arg(long, value_name = "VAULT", value_parser = values::name)]
         from: Option<String>,
     },

@@ -27,7 +27,7 @@ pub struct InitArgs {
     /// The first node.
     #[command(flatten)]
     pub(super) node: NewNodeArgs,
-    /// Write the recovery phrase to a new file instead of showing it; needed where nobody watches
+    /// Write the recovery phrase to a new file instead of showing it; needed in scripts
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(super) phrase_out: Option<PathBuf>,
 }

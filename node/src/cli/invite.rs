@@ -33,16 +33,16 @@ use super::{phrase, qr, values};
                         safelight invite --role studio --phrase-file phrase.txt  for one more computer of yours"
 )]
 pub struct InviteArgs {
-    /// A vault keeps photos that it cannot see; a studio sees everything, and comes in only when you say yes to its short code
+    /// A vault stores encrypted photos and cannot see them; a studio sees everything, and needs your approval
     #[arg(long, default_value_t = Role::Vault, value_parser = values::role)]
     role: Role,
-    /// How long the code holds, 24 hours at most
+    /// How long the code works, up to 24 hours
     #[arg(long, value_name = "TIME", default_value = "24h", value_parser = values::expiry)]
     expires: Duration,
     /// The recovery phrase, which a studio needs; - reads standard input
     #[arg(long, value_name = "FILE|-", value_hint = ValueHint::FilePath, required_if_eq("role", "studio"))]
     phrase_file: Option<PathBuf>,
-    /// Let in this one computer as a studio, without a question; `joining-id` there prints its id
+    /// Approve this one computer as a studio in advance; `joining-id` prints its id there
     #[arg(long, value_name = "ID", requires = "phrase_file")]
     expect: Option<NodeId>,
 }

@@ -14,11 +14,11 @@ use super::output::Shown;
 /// `invite-answer`
 #[derive(Debug, Args)]
 pub struct AnswerArgs {
-    /// The short code that the new studio's screen shows, as it was read out to you; a wrong one ends the invite. Left out, you see
-    /// who waits, and are asked
+    /// The short code on the new studio's screen; a wrong one ends the invite. Without it, Safelight shows which
+    /// computer is waiting, and asks you
     #[arg(value_name = "SHORT-CODE", num_args = 1..=2, conflicts_with = "no")]
     code: Vec<String>,
-    /// Refuse whoever waits
+    /// Refuse the waiting computer
     #[arg(long)]
     no: bool,
 }

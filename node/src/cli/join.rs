@@ -36,7 +36,7 @@ pub struct JoinArgs {
     /// The new node.
     #[command(flatten)]
     pub(super) node: NewNodeArgs,
-    /// It is filled here before it moves to its place; until `moved` it counts where the inviting computer is
+    /// This computer is filled here before it moves to its place; until `moved`, it counts as being with the inviting one
     #[arg(long)]
     pub(super) seeding: bool,
 }

@@ -207,7 +207,8 @@ fn addresses(nodes: &[NodeDoc]) -> String {
     }
     from_elsewhere.truncate(PICTURED);
     if let Some(picture) = qr::on_paper(&from_elsewhere.join("\n")).filter(|_| !from_elsewhere.is_empty()) {
-        text += &format!("\nScan this with a phone for the addresses that work from anywhere:\n\n{picture}\n");
+        text +=
+            &format!("\nScan this with a phone for the addresses that work from anywhere:\n\n{picture}\n");
     }
     text
 }
@@ -252,7 +253,7 @@ mod tests {
             "tom-nas\u{fffd} at friend (vault)",
             "      203.0.113.7\n",
             "safelight recover --phrase-file",
-            "one place alone may not be enough",
+            "each may hold part of the backup",
             "safelight salvage",
             "It shows a plan and asks once",
         ] {

@@ -24,7 +24,7 @@ pub struct LandingArgs {
 
 #[derive(Debug, Subcommand)]
 enum LandingVerb {
-    /// Make a folder that a sync app on a phone can fill, or change where its new files go
+    /// Create a folder that a sync app on a phone can upload to, or change the shoot for its new files
     #[command(after_help = EXAMPLE)]
     Add {
         /// Its name below /dav/drop/
@@ -36,7 +36,7 @@ enum LandingVerb {
         #[arg(long, value_name = "TEMPLATE")]
         name_template: Option<Template>,
     },
-    /// Remove a landing folder; the library keeps what came through it
+    /// Remove a landing folder; its files stay in the library
     Remove {
         /// Its name
         folder: String,

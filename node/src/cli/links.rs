@@ -39,13 +39,13 @@ pub struct SendArgs {
     /// Your studio's name, above the gallery [default: that of the last link]
     #[arg(long, value_name = "NAME")]
     from: Option<String>,
-    /// A few words for the client
+    /// A message for the client
     #[arg(long, value_name = "TEXT")]
     message: Option<String>,
     /// The picture that heads the gallery, as `files` lists it [default: the first]
     #[arg(long, value_name = "FILE")]
     cover: Option<String>,
-    /// Leave the files at your gateway, so that the link works while this computer is off. The gateway can then see them
+    /// Store the files on your gateway, so that the link works while this computer is off. The gateway can then see them
     #[arg(long)]
     leave: bool,
 }
@@ -59,7 +59,7 @@ pub struct LinksArgs {
 
 #[derive(Debug, Subcommand)]
 enum LinksVerb {
-    /// Have a link show the latest versions of its files
+    /// Update a link to the latest versions of its files
     Update {
         /// The link, as `links` lists it
         id: String,

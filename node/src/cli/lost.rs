@@ -37,9 +37,7 @@ pub(super) fn page(document: &LostDoc) -> String {
         document.lost.iter().map(|node| format!("{} ({})", plain(&node.name), plain(&node.site))).collect();
     let verdict = match document.verdict {
         Verdict::Safe { .. } => "Everything is safe without it.",
-        Verdict::CatchingUp => {
-            "Its backup is being rebuilt at your other places.\nNext: safelight status"
-        }
+        Verdict::CatchingUp => "Its backup is being rebuilt at your other places.\nNext: safelight status",
         Verdict::AtRisk => "Some photos do not have enough backups now.\nNext: safelight status",
         Verdict::Lost => "Some photos are not on any other known drive.\nNext: safelight status",
     };

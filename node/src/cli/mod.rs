@@ -96,7 +96,9 @@ pub fn run(args: Vec<OsString>) -> ExitCode {
         Ok(cli) => perform(cli),
         // The grouped help takes a while to make, so it is made only when it may be shown.
         Err(error) => {
-            misunderstood(&help::grouped().try_get_matches_from(&args).err().unwrap_or(error), &args)
+            let wants_all = args.iter().any(|arg| arg == "--help" || arg == "help");
+            let program = if wants_all { help::grouped() } else { help::short() };
+            misunderstood(&program.try_get_matches_from(&args).err().unwrap_or(error), &args)
         }
     };
     ExitCode::from(u8::from(exit))

@@ -12,13 +12,13 @@ use super::table::{Align, table};
 use super::values;
 
 const HELP: &str = "\
-A template is text and these, and ends with {ext}:
+A template consists of text and these placeholders, and ends with {ext}:
   {date} {date:%Y%m%d_%H%M%S}   when the photo was taken, in a format of strftime
   {sub} {sub:3}                 parts of that second
   {seq} {seq:5}                 its number in the shoot
   {shoot} {client} {photographer} {camera} {serial} {card}
   {stem} {ext}                  its name on the card: IMG_0001 and .CR3
-Texts take :lower and :upper. See the names beforehand with `safelight ingest --dry-run`.
+Text placeholders accept :lower and :upper. Preview the names with `safelight ingest --dry-run`.
 
 Example: safelight naming set '{date:%Y}/{shoot}/{date:%Y%m%d}_{seq}{ext:lower}'";
 
@@ -41,7 +41,7 @@ enum NamingVerb {
         /// Folders and name
         template: Template,
     },
-    /// Go back to the usual template
+    /// Return to the default template
     Reset,
 }
 

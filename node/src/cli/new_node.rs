@@ -16,10 +16,10 @@ pub struct NewNodeArgs {
     /// What to call this computer
     #[arg(long, value_parser = values::name)]
     name: Option<String>,
-    /// The place it stands in: everything there can burn down together (studio, home, friend, a cloud region)
+    /// The building that it is in, such as studio, home, friend or a cloud region
     #[arg(long, visible_alias = "place", value_parser = values::site)]
     site: Option<Site>,
-    /// A folder on a drive that is to keep photos; several drives, several times
+    /// A folder for the backup; repeat the option for several drives
     #[arg(
         long = "volume",
         visible_alias = "drive",
@@ -47,7 +47,11 @@ impl NewNodeArgs {
             self.name = Some(name);
         }
         if self.site.is_none() {
-            let site = ask_for("Where is it? For example studio, home, or a friend's name:", Some("studio"), values::site)?;
+            let site = ask_for(
+                "Where is it? For example studio, home, or a friend's name:",
+                Some("studio"),
+                values::site,
+            )?;
             self.site = Some(site);
         }
         Ok(())
@@ -68,8 +72,11 @@ impl NewNodeArgs {
     pub fn plan(mut self, global: &GlobalArgs) -> Result<NodePlan, Failure> {
         let missing = self.missing();
         if !missing.is_empty() && !global.asks() {
-            return Err(Failure::usage(format!("these options are also needed: {}; nothing was created", missing.join(" ")))
-                .next("safelight --help"));
+            return Err(Failure::usage(format!(
+                "these options are also needed: {}; nothing was created",
+                missing.join(" ")
+            ))
+            .next("safelight --help"));
         }
         self.ask_who()?;
         let Self { name, site, volumes } = self.or_volumes(|| Ok(vec![ask_folder()?]))?;

@@ -23,17 +23,17 @@ pub struct NodesArgs {
 
 #[derive(Debug, Subcommand)]
 enum NodesVerb {
-    /// Say where another computer is found now, when this one does not find it any more
+    /// Set the new address of another computer that this one can no longer find
     Address {
         /// Its name or the first digits of its id
         node: String,
-        /// Its name on the network or its IP address, with the port where that is not 3210
+        /// Its host name or IP address, with the port if that is not 3210
         #[arg(value_name = "HOST[:PORT]")]
         at: String,
     },
-    /// Connect to a new computer that waits in `join`, when it cannot get through to this one
+    /// Connect to a new computer that is waiting in `join` and cannot reach this one
     Call {
-        /// Its name on the network or its IP address, with the port where that is not 3210
+        /// Its host name or IP address, with the port if that is not 3210
         #[arg(value_name = "HOST[:PORT]")]
         at: String,
     },

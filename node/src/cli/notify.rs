@@ -23,20 +23,20 @@ use super::{secret, values};
 /// `notify`
 #[derive(Debug, Subcommand)]
 pub enum NotifyVerb {
-    /// Add a way to tell you
+    /// Add an alert
     #[command(subcommand)]
     Add(AddVerb),
-    /// List the ways, and whether messages arrive
+    /// List your alerts, and whether they arrive
     List,
-    /// Remove a way
+    /// Remove an alert
     Remove {
         /// Its name, as `notify list` shows it
         #[arg(value_parser = values::name)]
         name: String,
     },
-    /// Send a message now, to see whether it arrives
+    /// Send a test message now
     Test {
-        /// One way only
+        /// Only this alert
         #[arg(value_parser = values::name)]
         name: Option<String>,
     },
@@ -45,18 +45,18 @@ pub enum NotifyVerb {
 /// `notify add`
 #[derive(Debug, Subcommand)]
 pub enum AddVerb {
-    /// Notices on this computer's screen
+    /// Notifications on this computer's screen
     Desktop {
         #[command(flatten)]
         named: NameArg,
     },
-    /// E-mail, over your own mail server and always encrypted
+    /// E-mail through your mail server, always encrypted
     #[command(
         after_help = "Example:\n  safelight notify add mail --to anna@example.com --server smtp.example.com \
                             --user anna@example.com --secret-file -"
     )]
     Mail(MailArgs),
-    /// Messages to your phone, over an ntfy server that you name
+    /// Messages to your phone, through an ntfy server
     #[command(
         after_help = "Example:\n  safelight notify add ntfy https://ntfy.example.com --secret-file topic.txt"
     )]
@@ -70,9 +70,9 @@ pub enum AddVerb {
         #[command(flatten)]
         web: WebArgs,
     },
-    /// Signed requests to a program of yours
+    /// Signed requests to your own program
     Webhook {
-        /// Where they go
+        /// The address to send them to
         #[arg(value_hint = ValueHint::Url)]
         url: String,
         /// File with the key that signs them; - reads standard input
@@ -81,7 +81,7 @@ pub enum AddVerb {
         #[command(flatten)]
         web: WebArgs,
     },
-    /// A sign of life, sent only while all photos are safe: a service that waits for it raises the alarm when it stays away
+    /// Regular requests to a monitoring service while all photos are safe; the service alerts you when they stop
     Ping {
         /// File with the web address to call; - reads standard input
         #[arg(long, value_name = "FILE|-", value_hint = ValueHint::FilePath)]
@@ -97,7 +97,7 @@ pub enum AddVerb {
 /// What a way is called.
 #[derive(Debug, Args)]
 pub struct NameArg {
-    /// What to call it [default: its kind]
+    /// A name for the alert [default: its type]
     #[arg(long, value_parser = values::name)]
     name: Option<String>,
 }
@@ -229,7 +229,11 @@ pub(super) fn listed(document: &NotifyDoc) -> String {
     let head = [("name", Left), ("to", Left), ("last message", Left), ("waiting", Right)];
     let mut text = table(&head, document.ways.iter().map(row));
     for (way, reason) in document.ways.iter().filter_map(|way| Some((way, way.reason.as_ref()?))) {
-        text.push_str(&format!("{}: {}. Safelight retries automatically.\n", plain(&way.name), plain(reason)));
+        text.push_str(&format!(
+            "{}: {}. Safelight retries automatically.\n",
+            plain(&way.name),
+            plain(reason)
+        ));
     }
     text
 }

@@ -22,8 +22,7 @@ use super::run::RunArgs;
 use crate::run::bind;
 use crate::service::{Scope, Service};
 
-const RUNS_HERE: &str =
-    "Safelight runs here until you press Ctrl-C. To start it automatically from now on: safelight service install";
+const RUNS_HERE: &str = "Safelight runs here until you press Ctrl-C. To start it automatically from now on: safelight service install";
 
 /// `open`
 #[derive(Debug, Args)]

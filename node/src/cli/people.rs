@@ -32,7 +32,7 @@ enum PeopleVerb {
         #[arg(long, value_name = "FILE|-", default_value = "-", value_hint = ValueHint::FilePath)]
         password_file: PathBuf,
     },
-    /// Shut a person out, on all their devices
+    /// Sign a person out on all their devices, and remove their access
     Remove {
         /// Their name
         name: String,

@@ -29,9 +29,8 @@ pub fn phrase(verb: PhraseVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
     let words = match phrase_file {
         Some(file) => phrase::read(&file)?,
         None if !global.asks() => {
-            return Err(
-                Failure::usage("there is no terminal to type the words in").next("choose a file: --phrase-file FILE")
-            );
+            return Err(Failure::usage("there is no terminal to type the words in")
+                .next("choose a file: --phrase-file FILE"));
         }
         None => {
             let asked: QuestionDoc = read(global.client()?.perform(PhraseQuestion {}.into(), |_| {})?)?;

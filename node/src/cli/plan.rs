@@ -22,19 +22,19 @@ use super::values;
 /// `plan`
 #[derive(Debug, Subcommand)]
 pub enum PlanVerb {
-    /// If you added these drives
+    /// Show what would happen if you added these drives
     #[command(after_help = "Example: safelight plan add /media/new,media=hdd,capacity=8TB --site friend")]
     Add {
-        /// Folders on this computer; drives that you do not have yet when media and capacity are given
+        /// Folders on this computer; with media and capacity, also drives that you do not have yet
         #[arg(required = true, value_name = "PATH[,media=ssd][,capacity=4TB]")]
         volumes: Vec<String>,
         /// Where they would be [default: where this computer is]
         #[arg(long, visible_alias = "place", value_parser = values::site)]
         site: Option<Site>,
     },
-    /// If a computer, a drive or a whole place were lost
+    /// Show what would happen if a computer, a drive or a whole place were lost
     Lose(PlanLoseArgs),
-    /// If a computer or a drive left in order
+    /// Show what would happen if you retired a computer or a drive
     Retire {
         /// A computer by name or id, or a drive by folder or id
         #[arg(value_name = "COMPUTER|DRIVE")]
@@ -49,7 +49,7 @@ pub struct PlanLoseArgs {
     /// A computer by name or id, or a drive by folder or id
     #[arg(value_name = "COMPUTER|DRIVE")]
     what: Option<String>,
-    /// A whole place with all that is there
+    /// A whole place, with all its computers and drives
     #[arg(long, visible_alias = "place", value_parser = values::site)]
     site: Option<Site>,
 }
@@ -201,12 +201,14 @@ fn on_the_way(lowest: &LowestDoc) -> String {
 fn healing(after: Verdict, unhealable: &[UnhealableDoc]) -> String {
     match (unhealable.is_empty(), after) {
         (true, Verdict::Safe { .. }) => {
-            return "Afterwards there is enough space to rebuild after losing any one place or drive.\n".into();
+            return "Afterwards there is enough space to rebuild after losing any one place or drive.\n"
+                .into();
         }
         (true, _) => return "The shoots that are not safe then could not survive another loss.\n".into(),
         (false, _) => {}
     }
-    let mut text = String::from("Afterwards your remaining drives could not rebuild the backup after losing:\n");
+    let mut text =
+        String::from("Afterwards your remaining drives could not rebuild the backup after losing:\n");
     for loss in unhealable {
         let why = match loss.last_studio {
             true => " (no studio would be left, so set one up first with `safelight recover`)",

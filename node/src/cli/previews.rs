@@ -19,10 +19,10 @@ pub struct PreviewsArgs {
     /// The shoot, by name or id
     #[arg(value_parser = values::shoot, add = complete::shoots())]
     shoot: String,
-    /// The folder to fill; nothing in it is ever overwritten
+    /// The destination folder; existing files are never overwritten
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     to: PathBuf,
-    /// Of RAW files the camera's own large preview; it may have to come from other places
+    /// For RAW files, use the camera's large preview, which may have to be downloaded
     #[arg(long)]
     large: bool,
 }

@@ -59,11 +59,11 @@ pub struct RecoverArgs {
     /// The recovery phrase; - reads standard input
     #[arg(long, value_name = "FILE|-", value_hint = ValueHint::FilePath)]
     phrase_file: Option<PathBuf>,
-    /// The name or address of a surviving computer; may be given several times. Without it, computers near by are asked
+    /// The name or address of a surviving computer; may be given several times [default: search this network]
     #[arg(long = "peer", value_name = "HOST[:PORT]", value_parser = values::peer)]
     peers: Vec<String>,
     /// A bucket of the library, for when no computer is left; may be given several times, each with its --keys-file. This
-    /// computer takes it over, unless the one that has it answers
+    /// computer takes it over, unless the one that manages it is online
     #[arg(long = "bucket", value_name = "https://HOST/BUCKET")]
     address: Vec<String>,
     #[command(flatten)]
@@ -77,13 +77,13 @@ pub struct RecoverArgs {
     /// Bring every photo back into this folder, too
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     to: Option<PathBuf>,
-    /// Name folders and files by this, not as on the card; see `safelight naming --help`
+    /// A template for the names of folders and files; see `safelight naming --help`
     #[arg(long, value_name = "TEMPLATE", requires = "to")]
     name_template: Option<Template>,
     /// The old studio was stolen: do not take over its links, people, alerts and certificate authority
     #[arg(long)]
     stolen: bool,
-    /// Carry out the plan without asking: restore the old studio's folders, give it up, and wait until the library is safe
+    /// Do not ask: restore the old studio's folders, report it as lost, and wait until the library is safe
     #[arg(long)]
     yes: bool,
 }

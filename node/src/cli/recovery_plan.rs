@@ -136,7 +136,9 @@ pub fn page(done: &RecoveryDoc, has_copy: bool) -> String {
             text += &format!("For a copy of your shoots: {}\n", Step::RestoreAll);
         }
     }
-    text += if done.verdict.is_safe() {
+    text += if done.verdict.is_safe() && !done.has_all_folders() {
+        "Your backup is safe, but not all of your folders are back.\n"
+    } else if done.verdict.is_safe() {
         "Your library is safe again.\n"
     } else {
         "Your library is NOT safe yet.\n"

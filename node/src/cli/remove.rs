@@ -28,10 +28,10 @@ pub struct RemoveArgs {
     /// The recovery phrase, needed to remove a studio and sometimes after a recovery; - reads standard input
     #[arg(long, value_name = "FILE|-", value_hint = ValueHint::FilePath)]
     phrase_file: Option<PathBuf>,
-    /// A computer that it had let in or removed, and that is not yours; may be given several times
+    /// A computer that it had invited or removed, and that is not yours; may be given several times
     #[arg(long, value_name = "COMPUTER")]
     stranger: Vec<String>,
-    /// What was deleted there was meant to be deleted; else all that is still there comes back
+    /// Keep the deletions that were made there; otherwise those files are restored if possible
     #[arg(long)]
     keep_deleted: bool,
 }
@@ -110,7 +110,9 @@ fn stays(document: &RemovalDoc) -> String {
         "Photos from that computer stay in your library. Its drives no longer count as backups.\n".to_owned();
     if !document.let_in.is_empty() {
         let names = some(&document.let_in);
-        text.push_str(&format!("It had invited {names}, and they stay in your library. Remove any that you do not know.\n"));
+        text.push_str(&format!(
+            "It had invited {names}, and they stay in your library. Remove any that you do not know.\n"
+        ));
     }
     text.extend(document.unheard().into_iter().flat_map(|line| [line, "\n"]));
     if !document.back.is_empty() {
@@ -123,12 +125,15 @@ fn stays(document: &RemovalDoc) -> String {
     }
     if !document.had_lost.is_empty() {
         let names = some(&document.had_lost);
-        text.push_str(&format!("It had reported {names} as lost. That applies until they are online again.\n"));
+        text.push_str(&format!(
+            "It had reported {names} as lost. That applies until they are online again.\n"
+        ));
     }
     if !document.rules.is_empty() {
         let rules = rules_of(&document.rules);
-        text +=
-            &format!("It had set these rules, which still apply: {rules}. To change them: safelight rule set\n");
+        text += &format!(
+            "It had set these rules, which still apply: {rules}. To change them: safelight rule set\n"
+        );
     }
     if !document.rules_undone.is_empty() {
         let rules = rules_of(&document.rules_undone);
@@ -181,7 +186,7 @@ fn next(document: &RemovalDoc) -> String {
         Verdict::AtRisk => "Some photos do not have enough backups now.",
         Verdict::Lost => "Some photos are not on any other known drive.",
     };
-    let name = |name: &Option<String>| name.clone().unwrap_or_else(|| "(sealed)".to_owned());
+    let name = |name: &Option<String>| name.clone().unwrap_or_else(|| "(encrypted)".to_owned());
     let names: Vec<String> = document.shoots.iter().map(|shoot| name(&shoot.name)).collect();
     let fallen =
         if names.is_empty() { String::new() } else { format!(" Not safe without it: {}.", some(&names)) };
@@ -245,8 +250,8 @@ mod tests {
             "is removed",
             "read what it has",
             "come back",
-            "Look through the trash",
-            "had let in nas",
+            "Check the trash",
+            "had invited nas",
             "attic lost",
             "barn. They belong",
             "stay deleted",

@@ -14,33 +14,31 @@ use super::{complete, values};
 /// `rule`
 #[derive(Debug, Subcommand)]
 pub enum RuleVerb {
-    /// Show the rule, what it costs and what it buys
+    /// Show the rule, the storage that it needs, and the protection that it gives
     Show {
         /// The rule of one shoot
         #[arg(long, value_parser = values::shoot, add = complete::shoots())]
         shoot: Option<String>,
     },
-    /// Ask for another rule
-    #[command(
-        after_help = "3-2-1 means 3 copies, on 2 types of storage, with 1 of them off-site.\n\
+    /// Change the rule
+    #[command(after_help = "3-2-1 means 3 copies, on 2 types of storage, with 1 of them off-site.\n\
          \n\
-         Example: safelight rule set 3-2-1 --shoot \"Smith wedding\""
-    )]
+         Example: safelight rule set 3-2-1 --shoot \"Smith wedding\"")]
     Set(RuleSetArgs),
 }
 
 /// `rule set`
 #[derive(Debug, Args)]
 pub struct RuleSetArgs {
-    /// Copies, kinds of drive, places: such as 3-2-1
+    /// Copies, types of storage, off-site places: such as 3-2-1
     #[arg(value_name = "C-M-S", value_parser = values::rule)]
     pub rule: Rule,
-    /// Whole copies, each complete by itself
+    /// Keep complete copies instead of pieces
     pub full: Option<FullWord>,
     /// Count the files in your working and watched folders as one of the copies
     #[arg(long)]
     pub originals: bool,
-    /// Let spare room buy more protection, up to this factor
+    /// Use spare space for extra protection, up to this multiple of your photos' size
     #[arg(long, value_name = "FACTOR", value_parser = values::spend_percent)]
     pub spend: Option<u32>,
     /// For one shoot only
@@ -78,13 +76,17 @@ pub(super) fn page(document: &RuleDoc) -> String {
     let mut text = format!("The rule of {whose} is {}", plain(&document.rule));
     match document.spend_percent {
         Some(percent) => {
-            text += &format!("; spare space is used for extra protection, up to {}x.\n", f64::from(percent) / 100.0)
+            text += &format!(
+                "; spare space is used for extra protection, up to {}x.\n",
+                f64::from(percent) / 100.0
+            )
         }
         None => text.push_str(", using as little storage as possible.\n"),
     }
     if let Some(chance) = document.yearly_loss {
         let chance = odds(chance);
-        text += &format!("Chance of losing photos within a year, with drives of 5 TB: {chance}. {NOT_IN_IT}\n");
+        text +=
+            &format!("Chance of losing photos within a year, with drives of 5 TB: {chance}. {NOT_IN_IT}\n");
     }
     text.extend(document.advice.as_deref().map(|advice| format!("{}\n", plain(advice))));
     text

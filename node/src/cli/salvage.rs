@@ -28,15 +28,15 @@ pub struct SalvageArgs {
     /// The recovery phrase; - reads standard input
     #[arg(long, value_name = "FILE|-", value_hint = ValueHint::FilePath)]
     phrase_file: PathBuf,
-    /// The folder to fill; nothing in it is ever overwritten
+    /// The destination folder; existing files are never overwritten
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     to: PathBuf,
-    /// Name folders and files by this, not as on the card; see `safelight naming --help`
+    /// A template for the names of folders and files; see `safelight naming --help`
     #[arg(long, value_name = "TEMPLATE")]
     name_template: Option<Template>,
     #[command(flatten)]
     time: TimeArgs,
-    /// Not shoots, but this working, watched or imported folder with its own paths
+    /// Restore this working, watched or imported folder with its own paths, instead of shoots
     #[arg(long, value_name = "FOLDER", conflicts_with = "name_template", value_parser = super::values::folder)]
     folder: Option<String>,
     /// All such folders, each in a folder of its own

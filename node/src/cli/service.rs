@@ -15,21 +15,21 @@ use crate::service::{MACHINE_HOME, Scope, Service, ServiceDoc};
 /// `service`
 #[derive(Debug, Subcommand)]
 pub enum ServiceVerb {
-    /// Start Safelight now and by itself from here on; after an update, start the new one
+    /// Start Safelight now, and automatically from now on; after an update, restart it
     Install(ScopeArgs),
-    /// Does it run, and does it start by itself?
+    /// Show whether Safelight is running, and whether it starts automatically
     Status(ScopeArgs),
-    /// Do not start it any more. Photos, drives and Safelight's data folder stay as they are
+    /// Stop starting Safelight automatically. Photos, drives and Safelight's data folder are kept
     Uninstall(ScopeArgs),
 }
 
 /// For whom it starts.
 #[derive(Debug, Clone, Copy, Default, Args)]
 pub struct ScopeArgs {
-    /// For the whole computer, from its start on, as a user of its own; needs root, and is what root gets
+    /// Start with the computer, as a separate user; needs root, and is the default for root
     #[arg(long, conflicts_with = "session")]
     machine: bool,
-    /// For yourself: it can read what you can, such as memory cards. What everybody but root gets
+    /// Start when you log in, with access to your files and memory cards; the default except for root
     #[arg(long)]
     session: bool,
 }

@@ -37,7 +37,7 @@ pub struct SetupArgs {
     /// With --new: write the recovery phrase to a new file instead of showing it
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with = "join")]
     phrase_out: Option<PathBuf>,
-    /// Whether Safelight starts by itself: when you log in, with the whole computer (needs root), or not
+    /// When Safelight starts automatically: when you log in, with the computer (needs root), or never
     #[arg(long, value_name = "WHEN")]
     start: Option<Start>,
 }
@@ -58,9 +58,9 @@ enum Way {
 const RECOVER: &str = "\
 To get a library back, you need its 24 words and the address of any computer that is left.
 The page from `safelight kit` has both; `safelight nodes` on that computer shows the address, too.
-They are the way in. The photos come from all places that survive, so have all of those switched on.
+Turn on all computers that survived, because each may hold part of the backup.
 Next: safelight recover
-No computer is left, but drives are? safelight salvage --help
+If you have only backup drives: safelight salvage --help
 ";
 
 pub fn setup(args: SetupArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
@@ -126,7 +126,10 @@ fn check_complete(args: &SetupArgs) -> Result<(), Failure> {
     if missing.is_empty() {
         return Ok(());
     }
-    let message = format!("there is no terminal to ask in, so these options are also needed: {}; nothing was created", missing.join(", "));
+    let message = format!(
+        "there is no terminal to ask in, so these options are also needed: {}; nothing was created",
+        missing.join(", ")
+    );
     Err(Failure::usage(message).next("safelight setup --help"))
 }
 

@@ -24,10 +24,10 @@ pub enum ShootVerb {
     },
     /// Move all of a shoot into another
     Merge {
-        /// The shoot that goes
+        /// The shoot to merge
         #[arg(value_parser = values::shoot, add = complete::shoots())]
         shoot: String,
-        /// The shoot that stays
+        /// The shoot to merge it into
         #[arg(long, value_name = "SHOOT", value_parser = values::shoot, add = complete::shoots())]
         into: String,
     },
@@ -48,7 +48,7 @@ pub enum ShootVerb {
         /// Those of this camera
         #[arg(long)]
         camera: Option<String>,
-        /// The shoot that they go to, new or known
+        /// The shoot to move them to, new or existing
         #[arg(long, value_name = "SHOOT", value_parser = values::shoot, add = complete::shoots())]
         into: String,
     },

@@ -60,7 +60,7 @@ pub(super) fn verdict_words(verdict: Verdict) -> &'static str {
 
 /// A name that a vault cannot read is said so.
 pub(super) fn name_or_sealed(name: Option<&str>) -> String {
-    name.map_or_else(|| "(sealed)".to_owned(), plain)
+    name.map_or_else(|| "(encrypted)".to_owned(), plain)
 }
 
 /// Asks which of the shoots that `failure` offers is meant, and gives the command for that one.

@@ -19,7 +19,7 @@ use super::output::Shown;
 /// `support-bundle`
 #[derive(Debug, Args)]
 pub struct BundleArgs {
-    /// The file to write, a new one
+    /// The new file to write
     #[arg(value_hint = ValueHint::FilePath)]
     file: PathBuf,
 }
@@ -63,8 +63,7 @@ fn write(path: &Path, text: &str) -> io::Result<()> {
 fn page(document: &WrittenDoc) -> String {
     let mut text = format!("Written to {}.\n", plain(&document.file));
     match &document.problem {
-        Some(problem) => text
-            .push_str(&format!("It has only the version, because: {}.\n", plain(problem))),
+        Some(problem) => text.push_str(&format!("It has only the version, because: {}.\n", plain(problem))),
         None => {
             text.push_str("In it:\n");
             document.contents.iter().for_each(|part| text.push_str(&format!("- {}\n", plain(part))));

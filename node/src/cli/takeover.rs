@@ -18,14 +18,14 @@ use super::recovery_plan::{self, WithPlan};
      `safelight recover` does the same on a new computer."
 )]
 pub struct TakeoverArgs {
-    /// The studio, by name or id [default: the one that does not answer]
+    /// The studio, by name or id [default: the one that is offline]
     studio: Option<String>,
     /// It was stolen: leave out its links, people, alerts and certificate authority
     #[arg(long)]
     stolen: bool,
     #[command(flatten)]
     time: TimeArgs,
-    /// Carry out the plan without asking: restore its folders, and give it up if it does not answer
+    /// Do not ask: restore its folders, and report it as lost if it is offline
     #[arg(long)]
     yes: bool,
 }

@@ -31,7 +31,7 @@ fn shoot(name: Option<&str>, verdict: &str, survives: bool) -> Value {
         "id": "5a", "name": name, "files": 2412, "bytes": 61_200_000_000u64, "stored_bytes": 122_400_000_000u64,
         "verdict": verdict,
         "rule": {"copies": {"met": true, "survives_volumes": 2}, "media": {"met": true}, "offsite": {"met": survives}},
-        "sites": [{"site": "studio", "survives": survives}], "pending_bytes": 0,
+        "sites": [{"site": "studio", "survives": survives}], "pending_bytes": 0, "readable_now": verdict != "lost",
         "reason": (!survives).then_some("Lose studio and 214 files are gone."),
         "remedy": (!survives).then_some("Add one drive of 180 GB at another place."),
     })
@@ -40,7 +40,10 @@ fn shoot(name: Option<&str>, verdict: &str, survives: bool) -> Value {
 #[test]
 fn all_is_well_in_one_sentence() {
     let text = status_of(json!([shoot(Some("Smith wedding"), "safe", true), shoot(None, "safe", true)]));
-    assert!(text.starts_with("All 2 shoots are safe (4,824 files, 122 GB).\n"), "{text}");
+    assert!(
+        text.starts_with("Every shoot is safe.\n") && text.contains("2 shoots, 4,824 files, 122 GB."),
+        "{text}"
+    );
     assert!(!text.contains("Smith wedding"), "what is safe needs no attention\n{text}");
     assert!(text.contains("everything survives its loss") && text.contains("about 41 min"), "{text}");
     assert!(text.contains("4.0 TB") && text.contains("lena"), "{text}");
@@ -52,50 +55,34 @@ fn what_is_not_well_comes_first_with_its_remedy() {
         shoot(Some("Safe one"), "safe", true),
         shoot(Some("Smith wedding"), "at-risk", false)
     ]));
-    assert!(text.starts_with("AT RISK: 1 of 2 shoots."), "{text}");
     let lines: Vec<_> = text.lines().collect();
-    assert_eq!(lines[1], "  Smith wedding: AT RISK");
-    assert_eq!(lines[2], "    Lose studio and 214 files are gone.");
-    assert_eq!(lines[3], "  Next: Add one drive of 180 GB at another place.");
-    assert!(text.contains("its loss takes photos of 1 shoot"), "{text}");
+    assert_eq!(lines[0], "1 shoot is at risk.");
+    assert!(
+        lines[1].contains("2,412 files of Smith wedding") && lines[1].ends_with("180 GB at another place."),
+        "{text}"
+    );
+    assert!(text.contains("  Smith wedding: AT RISK\n    Lose studio and 214 files are gone."), "{text}");
+    assert!(text.contains("losing it would lose photos of 1 shoot"), "{text}");
     let text = status_of(json!([shoot(Some("a"), "at-risk", false), shoot(Some("b"), "at-risk", false)]));
-    assert_eq!(text.matches("Next: Add one drive").count(), 1, "what helps both is said once\n{text}");
+    assert_eq!(text.matches("Add one drive").count(), 1, "what helps both is said once\n{text}");
     let text = status_of(json!([shoot(None, "lost", false), shoot(Some("b"), "at-risk", false)]));
-    assert!(text.starts_with("LOST: photos of 1 of 2 shoots") && text.contains("(sealed): LOST"), "{text}");
-    let text = status_of(json!([shoot(Some("b"), "catching-up", false)]));
-    assert!(text.contains("being copied. Keep the cards"), "{text}");
+    assert!(text.starts_with("1 shoot is partly lost.") && text.contains("(encrypted): LOST"), "{text}");
+    assert!(
+        status_of(json!([shoot(Some("b"), "catching-up", false)])).starts_with("1 shoot is being backed up.")
+    );
     assert!(status_of(json!([])).starts_with("No photos yet."));
 }
 
 #[test]
-fn who_is_silent_comes_first() {
-    let silent = |since: Option<&str>, ever: bool| json!([{"kind": "node", "id": "bb", "name": "tom", "site": "friend", "since": since, "answered_ever": ever}]);
-    let shoots = json!([shoot(Some("a"), "safe", true), shoot(Some("b"), "safe", true)]);
-    let mut document = json!({
-        "library": "11", "rule": "3-2-1", "verdict": "safe", "shoots": shoots, "nodes": [], "volumes": [],
-        "transfers": [], "silent": silent(Some("2001-02-03T04:05:06Z"), true),
-    });
-    document["shoots"][0]["safe_without_silent"] = true.into();
-    let first = |document: &Value| {
-        let text = shown(status::in_full, document);
-        text.lines().take(3).map(str::to_owned).collect::<Vec<_>>()
-    };
-    let lines = first(&document);
-    assert!(lines[0].starts_with("All 2 shoots are safe"), "{lines:?}");
-    assert_eq!(lines[1], "  tom (friend) has not answered since 3 February 2001.");
-    assert_eq!(lines[2], "  Without it 1 of 2 safe shoots would not be safe.");
-    document["silent"] = silent(None, false);
-    assert_eq!(first(&document)[1], "  tom (friend) has never answered this computer.");
-
-    for shoot in document["shoots"].as_array_mut().expect("shoots") {
-        shoot["verdict"] = "catching-up".into();
+fn status_has_at_most_ten_lines_and_counts_what_it_leaves_out() {
+    for (warnings, last) in [(9, "- Warning 8."), (10, "And 2 more: safelight status --details")] {
+        let warnings = Vec::from_iter((0..warnings).map(|number| format!("warning {number}")));
+        let document = json!({"library": "11", "rule": "3-2-1", "verdict": "safe", "shoots": [shoot(Some("a"), "safe", true)],
+            "nodes": [], "volumes": [], "transfers": [], "warnings": warnings});
+        let text = shown(status::page, &document);
+        assert_eq!((text.lines().count(), text.lines().last()), (10, Some(last)), "{text}");
+        assert_eq!(shown(status::in_full, &document).matches("- Warning").count(), warnings.len());
     }
-    document["last_answer"] = json!({"at": "2001-02-03T04:05:06Z", "safe": 2});
-    let lines = first(&document);
-    assert!(
-        lines[0].starts_with("NOBODY ANSWERS") && lines[0].contains("all 2 shoots were safe"),
-        "{lines:?}"
-    );
 }
 
 #[test]
@@ -143,8 +130,8 @@ fn an_ingest_says_which_card_to_keep() {
                 {"path": "/card1", "files": 2, "problem": null}, {"path": "/card2", "files": 0, "problem": problem}]});
         shown(ingest::text::page, &document)
     };
-    let text = document(json!("there is no file in it"));
-    assert!(text.contains("KEEP /card2: there is no file in it") && !text.contains("KEEP /card1"), "{text}");
+    let text = document(json!("it contains no files"));
+    assert!(text.contains("KEEP /card2: it contains no files") && !text.contains("KEEP /card1"), "{text}");
     assert!(!document(json!(null)).contains("KEEP"));
 }
 
@@ -180,9 +167,9 @@ fn who_waits_to_become_a_studio_is_told_with_what_to_type() {
     };
     for (state, words) in [
         ("waiting", "waits for your answer"),
-        ("confirmed", "mac at attic may come in"),
+        ("confirmed", "mac at attic is approved"),
         ("admitted", "is a studio of this library now"),
-        ("refused", "was not let in"),
+        ("refused", "was refused"),
     ] {
         let document = json!({"newcomers": [newcomer(state, state == "admitted")]});
         let text = shown(invite_answer::page, &document);
@@ -191,7 +178,7 @@ fn who_waits_to_become_a_studio_is_told_with_what_to_type() {
         assert!(!text.contains("482 913"), "{text}");
     }
     let text = shown(invite_answer::page, &json!({"newcomers": []}));
-    assert!(text.contains("Nobody waits"), "{text}");
+    assert!(text.contains("No computer is waiting"), "{text}");
 }
 
 #[test]
@@ -242,7 +229,7 @@ fn deleting_says_how_to_take_it_back_and_when_room_is_freed() {
         "deleted": "2026-11-22T10:00:00Z", "running_seconds_left": 3_600, "stays": null});
     let document = json!({"trash": [line], "quarantine_seconds": 5, "braked": false});
     let text = shown(trash::page, &document);
-    assert!(text.contains("(sealed)") && text.contains("in about 60 min"), "{text}");
+    assert!(text.contains("(encrypted)") && text.contains("in about 60 min"), "{text}");
     let document = json!({"shoot": "a", "files": 1, "bytes": 10, "gone_files": 2});
     assert!(shown(trash::undeleted, &document).contains("2 more are erased for good"));
 }
@@ -274,7 +261,7 @@ fn an_inbox_says_what_waits_and_what_to_do() {
     let document = json!({"inbox": [], "accepted": [line], "may_decide": true});
     let text = shown(inbox::page, &document);
     assert!(
-        text.starts_with("Accepted 2 files (3 B) that tom took into Smith.\nWhat is still coming"),
+        text.starts_with("Accepted 2 files (3 B) that tom imported into Smith.\nPhotos that arrive"),
         "{text}"
     );
 }
@@ -303,7 +290,7 @@ fn a_plan_says_what_it_takes_and_what_is_weaker() {
         "off what leaves",
         "any 2 drives may fail",
         "any one place may be lost",
-        "room to make up for the loss of any one",
+        "enough space to rebuild after losing any one",
     ] {
         assert!(text.contains(words), "no {words} in {text}");
     }
@@ -325,7 +312,7 @@ fn a_plan_says_what_it_takes_and_what_is_weaker() {
         "Next: add one drive",
         "not measured yet",
         "no further drive may fail",
-        "the loss of studio would be fatal",
+        "losing studio would lose photos",
         "all of studio",
         "safelight recover",
     ] {
@@ -334,7 +321,7 @@ fn a_plan_says_what_it_takes_and_what_is_weaker() {
     document["unhealable"] = json!([]);
     document["after"] = "at-risk".into();
     let text = shown(plan::page, &document);
-    assert!(text.contains("nothing to spare") && !text.contains("there is room"), "{text}");
+    assert!(text.contains("could not survive another") && !text.contains("there is enough space"), "{text}");
     document["lowest"]["files_lost"] = 7.into();
     assert!(shown(plan::page, &document).contains("LOST FOR GOOD: 7 files"));
 }

@@ -26,7 +26,7 @@ pub struct ThinArgs {
     /// Keep the last version of each day this long [default: 90d]
     #[arg(long, value_name = "TIME", value_parser = values::duration)]
     daily: Option<Duration>,
-    /// Keep the last version of each week this long; that of each month stays for good [default: 365d]
+    /// Keep the last version of each week this long; the last of each month is always kept [default: 365d]
     #[arg(long, value_name = "TIME", value_parser = values::duration)]
     weekly: Option<Duration>,
     /// Put the other versions into the trash, now and every day
@@ -76,9 +76,7 @@ fn page(document: &ThinDoc) -> String {
     );
     if document.versions_later > 0 {
         let later = counted(document.versions_later, "more goes", "more go");
-        text += &format!(
-            "{later} on later days, in small batches and only from safe shoots.\n"
-        );
+        text += &format!("{later} on later days, in small batches and only from safe shoots.\n");
     }
     text + "This is done every day from now on. To end it: safelight thin --off\n"
 }

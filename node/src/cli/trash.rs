@@ -69,7 +69,9 @@ pub(super) fn deleted(document: &DeletionDoc) -> String {
     };
     let time = about(Duration::from_secs(document.quarantine_seconds));
     text.push_str(&match document.frees_bytes {
-        0 => "Nothing is erased yet. The space is shared with other photos, so it is freed later.\n".to_owned(),
+        0 => {
+            "Nothing is erased yet. The space is shared with other photos, so it is freed later.\n".to_owned()
+        }
         freed => format!(
             "Nothing is erased yet. That happens after {time}, and frees {} on all drives.\n",
             bytes(freed)

@@ -105,7 +105,9 @@ pub fn explained_duration(text: &str, usual: Duration) -> Result<(Duration, Inte
 /// The life of an invite.
 pub fn expiry(text: &str) -> Result<Duration, String> {
     match duration(text)? {
-        time if time < Duration::from_secs(1) => Err("the code would expire before anybody could use it".into()),
+        time if time < Duration::from_secs(1) => {
+            Err("the code would expire before anybody could use it".into())
+        }
         time if time > MAX_EXPIRY => Err("an invite can last up to 24h".into()),
         time => Ok(time),
     }
@@ -126,8 +128,9 @@ pub fn shoot(text: &str) -> Result<String, String> {
 }
 
 pub fn site(text: &str) -> Result<Site, String> {
-    Site::new(text)
-        .ok_or_else(|| format!("the name of a place must have 1 to {} bytes and no control characters", Site::MAX))
+    Site::new(text).ok_or_else(|| {
+        format!("the name of a place must have 1 to {} bytes and no control characters", Site::MAX)
+    })
 }
 
 pub fn role(text: &str) -> Result<Role, String> {

@@ -107,13 +107,16 @@ mod tests {
     #[test]
     fn it_says_whether_the_photos_are_safe() {
         let text = page(&document());
-        assert!(text.contains("42 pieces") && text.contains("every byte is right"), "{text}");
+        assert!(text.contains("42 pieces") && text.contains("everything is intact"), "{text}");
         assert!(text.contains("photos are safe"), "{text}");
         let bad =
             BadShardDoc { volume: "0a".into(), roll: "5b".repeat(32), index: 2, path: "/a\u{1b}".into() };
         let left = UnverifiedDoc { volume: "0b".into(), path: "/b".into(), reason: "unplugged".into() };
         let text = page(&VerifyDoc { unverified: vec![left.clone()], ..document() });
-        assert!(!text.contains("photos are safe") && text.contains("rest on what was NOT checked"), "{text}");
+        assert!(
+            !text.contains("photos are safe") && text.contains("depend on drives that were NOT checked"),
+            "{text}"
+        );
         let found = VerifyDoc {
             bad: vec![bad; 60],
             repaired: 59,

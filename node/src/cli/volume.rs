@@ -16,36 +16,36 @@ use super::{verify, volumes};
 /// `volume`
 #[derive(Debug, Subcommand)]
 pub enum VolumeVerb {
-    /// Add a drive to this computer; one that held photos of this library brings them along
+    /// Add a drive to this computer; an earlier backup of this library on it is used again
     #[command(after_help = "Example: safelight volume add /media/new-drive/safelight")]
     Add {
         /// A folder on the drive
         #[arg(value_name = "PATH[,media=ssd][,capacity=4TB][,site=S][,drive=NAME]", value_hint = ValueHint::DirPath)]
         volume: String,
     },
-    /// Let go of a drive, so that you can unplug it; what is on it still counts while it is away
+    /// Prepare a drive for unplugging; its backup still counts while it is away
     #[command(after_help = "Example: safelight volume eject /mnt/stick && umount /mnt/stick")]
     Eject {
         /// Its folder or id
         volume: String,
     },
-    /// Give up a drive that will not come back, so that what was on it is copied again elsewhere
+    /// Report a drive as lost, so that its backup is rebuilt elsewhere
     #[command(after_help = "Example: safelight volume lost 0a1b2c3d    (`safelight volumes` lists the ids)")]
     Lost {
         /// Its folder or id
         volume: String,
     },
-    /// Say that a drive that does not answer will be back, and that a new one does not replace it
+    /// Confirm that an unplugged drive will be back, and that a new one does not replace it
     Keep {
         /// Its folder or id
         volume: String,
     },
-    /// Check a drive that is back from its travels
+    /// Check a drive that has been away
     Checkin {
         /// Its folder or id
         volume: String,
     },
-    /// Let a drive go for good: what is on it is copied elsewhere first, and `volumes` says when it can go
+    /// Retire a drive: its backup is moved elsewhere first, and `volumes` shows when you can remove it
     Retire {
         /// Its folder or id
         volume: String,
@@ -74,7 +74,9 @@ fn ejected(document: &VolumeGoneDoc) -> String {
         Verdict::Safe { .. } => "Everything is safe while it is away.",
         Verdict::CatchingUp => "Some shoots are still being copied.\nNext: safelight status",
         Verdict::AtRisk => "Some shoots are AT RISK while it is away.\nNext: safelight status",
-        Verdict::Lost => "Some photos are not on any other drive. Keep this one safe, and plug it in again soon.",
+        Verdict::Lost => {
+            "Some photos are not on any other drive. Keep this one safe, and plug it in again soon."
+        }
     };
     let name = plain(&document.volume.title());
     format!("You can unmount and unplug {name} now.\n{verdict}\nPlug it in again whenever you like.\n")
@@ -83,9 +85,7 @@ fn ejected(document: &VolumeGoneDoc) -> String {
 fn lost(document: &VolumeGoneDoc) -> String {
     let verdict = match document.verdict {
         Verdict::Safe { .. } => "Everything is safe without it.",
-        Verdict::CatchingUp => {
-            "Its backup is being rebuilt on your other drives.\nNext: safelight status"
-        }
+        Verdict::CatchingUp => "Its backup is being rebuilt on your other drives.\nNext: safelight status",
         Verdict::AtRisk => "Some photos do not have enough backups now.\nNext: safelight status",
         Verdict::Lost => "Some photos are not on any other known drive.\nNext: safelight status",
     };

@@ -29,10 +29,10 @@ use super::{complete, values};
 /// `watch`
 #[derive(Debug, Subcommand)]
 pub enum WatchVerb {
-    /// Take in whatever appears in a folder: from a tethered camera, a phone, an editing program
+    /// Back up everything that appears in a folder, for example from a tethered camera, a phone or an editor
     #[command(after_help = "Example: safelight watch add ~/Exports --shoot \"Exports 2026\"")]
     Add {
-        /// The folder, with all that is in it
+        /// The folder, including its subfolders
         #[arg(value_name = "FOLDER", value_hint = ValueHint::DirPath)]
         folder: PathBuf,
         /// The shoot that the files go to [default: the folder's name]
@@ -41,11 +41,11 @@ pub enum WatchVerb {
         /// Also copy them into the working folder, named by this; see `safelight naming --help`
         #[arg(long, value_name = "TEMPLATE")]
         name_template: Option<Template>,
-        /// Make each job in it a shoot, as an import of an archive does
+        /// Make each job in it a separate shoot
         #[arg(long, conflicts_with_all = ["shoot", "name_template"])]
         shoot_per_folder: bool,
     },
-    /// Leave files or folders out of the backup; without a pattern, list what is left out
+    /// Exclude files or folders from the backup; without a pattern, list the exclusions
     #[command(after_help = "Example: safelight watch exclude ~/Photos/Scratch '*.psb' 'Proxies/'")]
     Exclude {
         /// A whole path in a working or watched folder, or a pattern as in .gitignore
@@ -55,23 +55,23 @@ pub enum WatchVerb {
         #[arg(long, requires = "patterns")]
         remove: bool,
     },
-    /// Take in every memory card that is plugged in from now on
+    /// Import every memory card that is plugged in from now on
     Cards {
         /// The shoot that they go to [default: the day of the newest photo]
         #[arg(long, value_name = "NAME", value_parser = values::shoot, add = complete::shoots())]
         shoot: Option<String>,
-        /// Not any more
+        /// Stop importing cards automatically
         #[arg(long, conflicts_with = "shoot")]
         off: bool,
     },
-    /// Stop counting files that `status` names as not backed up: in folders, imports and uploads. With a card's path, accept its
+    /// Stop warning about files that are not backed up, in folders, imports and uploads. With a card's path, accept its
     /// damaged files
     LeaveOut {
-        /// Files, or folders that they lie in [default: all of them]
+        /// Files, or the folders that contain them [default: all of them]
         #[arg(value_name = "PATH", value_hint = ValueHint::AnyPath)]
         paths: Vec<PathBuf>,
     },
-    /// After an alarm about damaged photos: say that you meant the changes, so that they are taken in
+    /// After an alarm about damaged photos, confirm that you made the changes, so that they are backed up
     #[command(
         after_help = "If `status` reports unreadable settings or history, this command continues without those instead."
     )]
@@ -82,7 +82,7 @@ pub enum WatchVerb {
     },
     /// List the watched folders
     List,
-    /// Watch a folder no more; what was taken in stays
+    /// Stop watching a folder; its files stay in the library
     Remove {
         /// The folder
         #[arg(value_name = "FOLDER", value_hint = ValueHint::DirPath)]
@@ -163,7 +163,8 @@ fn left_out(document: &LeftOutDoc) -> String {
         text += &format!("Accepted {accepted}. Import the card again to see whether it is safe to format.\n");
     }
     if document.files > 0 || document.accepted == 0 {
-        text += &format!("{files} left out. They are not backed up, and Safelight no longer warns about them.\n");
+        text +=
+            &format!("{files} left out. They are not backed up, and Safelight no longer warns about them.\n");
     }
     text + &rest
 }

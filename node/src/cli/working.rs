@@ -22,14 +22,14 @@ use super::{complete, values};
 pub struct WorkingArgs {
     #[command(subcommand)]
     verb: Option<WorkingVerb>,
-    /// A watched folder instead, by its path or last name
+    /// Use a watched folder instead, given by its path or name
     #[arg(long, global = true, value_name = "FOLDER", value_parser = values::folder)]
     folder: Option<String>,
 }
 
 #[derive(Debug, Subcommand)]
 enum WorkingVerb {
-    /// Put a whole shoot there, bring back the files that are missing, or go back to an earlier time
+    /// Restore a whole shoot or the missing files, or go back to an earlier time
     Restore {
         /// The shoot, by name or id
         #[arg(value_parser = values::shoot, add = complete::shoots(), conflicts_with_all = ["first", "as_of", "from", "only", "dry_run"])]
@@ -39,7 +39,7 @@ enum WorkingVerb {
         first: Vec<String>,
         #[command(flatten)]
         time: TimeArgs,
-        /// As this folder, or the working folder, was on this other computer
+        /// Restore the folder as it was on this other computer
         #[arg(long, value_name = "COMPUTER")]
         from: Option<String>,
         /// Only this file or job, by its path in the folder; may be given several times
@@ -61,7 +61,7 @@ enum WorkingVerb {
         #[arg(long)]
         fewer_copies: bool,
     },
-    /// Say that the folder is right as it is; the library keeps the missing files
+    /// Confirm that the folder is right as it is; the library keeps the missing files
     Forget,
 }
 
@@ -135,8 +135,7 @@ fn page(working: &WorkingDoc) -> String {
         working.changes.iter().map(went_back).chain(working.copied.iter().map(copied)).collect();
     text.extend(working.freed.iter().map(|done| freed(done, working)));
     text += &never_kept(&working.left_out);
-    text +=
-        &paths("This drive does not allow these names, so the files were renamed", &working.renamed);
+    text += &paths("This drive does not allow these names, so the files were renamed", &working.renamed);
     let files = counted(working.files, "file", "files");
     let (folder, size) = (plain(&working.folder), bytes(working.bytes));
     let kind = if working.is_watched { "watched" } else { "working" };

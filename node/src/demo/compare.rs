@@ -124,7 +124,7 @@ mod tests {
                 &format!("a{}flipped came back with other bytes", std::path::MAIN_SEPARATOR),
                 "gone did not come back",
                 "short came back with another size",
-                "extra was never there"
+                "extra was not in the original"
             ]
         );
         assert_eq!(differences(&went, &went, &BTreeMap::new(), || Ok(())).expect("readable"), [""; 0]);

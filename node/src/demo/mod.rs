@@ -52,7 +52,7 @@ pub struct StepDoc {
 pub fn run(photos: Option<PathBuf>, quiet: bool) -> Result<Outcome<DemoDoc>, Failure> {
     let interrupt = Interrupt::watch()
         .map_err(|error| Failure::new(format!("the demonstration cannot watch for Ctrl-C: {error}")))?;
-    let mut stage = Stage::set(interrupt, quiet)?;
+    let mut stage = Stage::set(interrupt)?;
     let mut script = Script { document: DemoDoc::default(), quiet };
     let played = play::play(&mut stage, &mut script, photos);
     if let Err(failure) = &played {

@@ -53,13 +53,14 @@ pub fn play(stage: &mut Stage, script: &mut Script, given: Option<PathBuf>) -> R
     let vaults = script.step("wait until all three places are connected", || all_online(stage))?;
     script.step("import the photos at the studio", || {
         let args = words(["ingest".as_ref(), card.as_os_str(), "--shoot".as_ref(), SHOOT.as_ref()]);
-        let document = stage.watch("studio", &args, long)?;
+        let document = stage.ask("studio", &args, long)?;
         match document["stored"].as_bool() {
             Some(true) => Ok(()),
             _ => Err(Failure::new("the studio did not store the photos")),
         }
     })?;
-    let shoot = script.step("wait until the shoot can survive the loss of any place", || until_safe(stage, long))?;
+    let shoot =
+        script.step("wait until the shoot can survive the loss of any place", || until_safe(stage, long))?;
     if script.document.bytes > 0 {
         script.document.storage_factor = Some(shoot.stored_bytes as f64 / script.document.bytes as f64);
     }
@@ -75,8 +76,7 @@ pub fn play(stage: &mut Stage, script: &mut Script, given: Option<PathBuf>) -> R
 
 /// The photos, given or made up, and counted.
 fn photos(stage: &mut Stage, script: &mut Script, given: Option<PathBuf>) -> Result<PathBuf, Failure> {
-    let name =
-        if given.is_some() { "read the photos" } else { "generate a wedding's memory card" };
+    let name = if given.is_some() { "read the photos" } else { "generate a wedding's memory card" };
     let (card, files) = script.step(name, || {
         let card = match given {
             Some(card) => card,
@@ -158,7 +158,7 @@ pub fn recover(stage: &mut Stage, vaults: &[String], limit: Duration) -> Result<
     args.extend(volume(stage, "new-ssd", "ssd")?);
     args.extend(volume(stage, "new-hdd", "hdd")?);
     args.push("--yes".into());
-    let document = stage.watch("studio-2", &args, limit)?;
+    let document = stage.ask("studio-2", &args, limit)?;
     let plan: RecoveryDoc = read(document["plan"].clone())?;
     let recovered: RecoverDoc = read(document)?;
     let failed = &recovered.restored.files_failed;

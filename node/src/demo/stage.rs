@@ -72,7 +72,6 @@ pub struct Stage {
     program: PathBuf,
     nodes: Vec<Running>,
     interrupt: Interrupt,
-    quiet: bool,
     asked: u32,
 }
 
@@ -84,14 +83,14 @@ struct Running {
 
 impl Stage {
     /// A new, empty stage in `SAFELIGHT_DEMO_DIR`, or where the system keeps temporary files.
-    pub fn set(interrupt: Interrupt, quiet: bool) -> Result<Self, Failure> {
+    pub fn set(interrupt: Interrupt) -> Result<Self, Failure> {
         let base = std::env::var_os("SAFELIGHT_DEMO_DIR").filter(|dir| !dir.is_empty());
         let base = base.map_or_else(std::env::temp_dir, PathBuf::from);
         let made = || -> io::Result<Self> {
             fs::create_dir_all(&base)?;
             let random = getrandom::u32().map_err(|error| io::Error::other(error.to_string()))?;
             let dir = base.join(format!("safelight-demo-{}-{random:08x}", std::process::id()));
-            Self::of(std::path::absolute(dir)?, std::env::current_exe()?, interrupt, quiet)
+            Self::of(std::path::absolute(dir)?, std::env::current_exe()?, interrupt)
         };
         made().map_err(|error| {
             Failure::new(format!("the demonstration cannot write to {}: {error}", base.display()))
@@ -100,9 +99,9 @@ impl Stage {
     }
 
     /// A stage in the new folder `dir`, where `program` plays.
-    pub fn of(dir: PathBuf, program: PathBuf, interrupt: Interrupt, quiet: bool) -> io::Result<Self> {
+    pub fn of(dir: PathBuf, program: PathBuf, interrupt: Interrupt) -> io::Result<Self> {
         dir::create_private(&dir)?;
-        let stage = Self { dir, program, nodes: Vec::new(), interrupt, quiet, asked: 0 };
+        let stage = Self { dir, program, nodes: Vec::new(), interrupt, asked: 0 };
         fs::create_dir(stage.logs())?;
         Ok(stage)
     }
@@ -142,26 +141,6 @@ impl Stage {
 
     /// Performs a command of this program on a home, and gives its JSON. Exit code 3 is an answer, too.
     pub fn ask(&mut self, home: &str, args: &[impl AsRef<OsStr>], limit: Duration) -> Result<Value, Failure> {
-        self.perform(home, args, limit, false)
-    }
-
-    /// Like [`Stage::ask`], with the command's progress shown to the person who watches.
-    pub fn watch(
-        &mut self,
-        home: &str,
-        args: &[impl AsRef<OsStr>],
-        limit: Duration,
-    ) -> Result<Value, Failure> {
-        self.perform(home, args, limit, true)
-    }
-
-    fn perform<S: AsRef<OsStr>>(
-        &mut self,
-        home: &str,
-        args: &[S],
-        limit: Duration,
-        shown: bool,
-    ) -> Result<Value, Failure> {
         self.asked += 1;
         let verb = args.first().map(|arg| arg.as_ref().to_string_lossy().into_owned()).unwrap_or_default();
         let wrong = |why: String| Failure::new(format!("`safelight {verb}` on {home} {why}"));
@@ -169,8 +148,8 @@ impl Stage {
             let (log, _) = self.log(&format!("{home}-{:03}-{verb}", self.asked))?;
             let (out, answer) = self.log(&format!("{home}-{:03}-{verb}-answer", self.asked))?;
             let mut command = self.command(home, args);
-            let stderr = if shown && !self.quiet { Stdio::inherit() } else { log.into() };
-            let child = command.arg("--json").stdout(out).stderr(stderr).spawn()?;
+            // Its advice goes to the log. On the screen, people would follow it in their real library.
+            let child = command.arg("--json").stdout(out).stderr(log).spawn()?;
             let code = self.wait(child, limit)?;
             let mut text = String::new();
             File::open(answer)?.take(MAX_ANSWER).read_to_string(&mut text)?;
@@ -314,7 +293,7 @@ mod tests {
     use super::*;
 
     fn stage(dir: &Path, program: &str) -> Stage {
-        Stage::of(dir.to_owned(), program.into(), Interrupt::never(), true).expect("set")
+        Stage::of(dir.to_owned(), program.into(), Interrupt::never()).expect("set")
     }
 
     #[test]

@@ -122,7 +122,9 @@ fn reason(end: End, is_studio: bool) -> Failure {
         End::GivesWay(why) => why,
     };
     let strange = match is_studio {
-        true => notice!("`{}` gives this computer a new key and locks the other one out", Step::RekeyWithPhrase),
+        true => {
+            notice!("`{}` gives this computer a new key and locks the other one out", Step::RekeyWithPhrase)
+        }
         false => {
             notice!(
                 "remove both on a studio with `{}`, and join again from here with a new data folder",

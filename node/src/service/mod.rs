@@ -282,9 +282,7 @@ pub enum ServiceError {
     File { path: String, reason: String },
     #[error("systemd refused `{command}`: {reason}. Your photos are not affected")]
     Refused { command: String, reason: String, scope: Scope },
-    #[error(
-        "on this system, Safelight can start only when you log in; nothing was changed"
-    )]
+    #[error("on this system, Safelight can start only when you log in; nothing was changed")]
     OnlyAtLogin,
     #[error("Safelight's start at login cannot be changed: {reason}. Your photos are not affected")]
     LoginItem { reason: String },

@@ -25,7 +25,9 @@ pub enum WebError {
     NotAllowed { role: &'static str },
     #[error("this page does not exist")]
     NoSuchPage,
-    #[error("Safelight no longer has this task, probably because it restarted. Stored photos are not affected")]
+    #[error(
+        "Safelight no longer has this task, probably because it restarted. Stored photos are not affected"
+    )]
     NoSuchJob,
     #[error("please check the {field}: {reason}. Nothing was changed")]
     WrongField { field: String, reason: String },

@@ -11,7 +11,7 @@ use axum::extract::{FromRequest, Request};
 use axum::http::Uri;
 use safelight_bucket::access::{Access, Keys};
 use safelight_common::{Failure, PhraseText, RawPath};
-use safelight_drive::arg::parse_capacity;
+use safelight_drive::arg::{escape_path, parse_capacity};
 use safelight_platform::path::as_typed;
 use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
@@ -36,6 +36,23 @@ pub fn is_secret(name: &str) -> bool {
         && !name.starts_with("keyword")
 }
 
+/// Browsers change or drop line breaks in a form's values, so names carry them as these Unicode noncharacters.
+const LINE_BREAKS: [(char, &str); 2] = [('\r', "\u{fdd0}"), ('\n', "\u{fdd1}")];
+
+/// Prepares a name for a field's `value`. [`Fields::parse`] undoes this.
+pub fn escape_line_breaks(name: &str) -> String {
+    LINE_BREAKS.iter().fold(name.to_owned(), |name, (line_break, escape)| name.replace(*line_break, escape))
+}
+
+fn unescape_line_breaks(mut value: String) -> String {
+    for (line_break, escape) in LINE_BREAKS {
+        if value.contains(escape) {
+            value = value.replace(escape, &line_break.to_string());
+        }
+    }
+    value
+}
+
 /// The query of a GET, or the body of a POST.
 #[derive(Clone, Default)]
 pub struct Fields(Vec<(String, Zeroizing<String>)>);
@@ -43,7 +60,7 @@ pub struct Fields(Vec<(String, Zeroizing<String>)>);
 impl Fields {
     pub fn parse(encoded: &[u8]) -> Self {
         let pairs = form_urlencoded::parse(encoded).into_owned();
-        Self(pairs.map(|(name, value)| (name, Zeroizing::new(value))).collect())
+        Self(pairs.map(|(name, value)| (name, Zeroizing::new(unescape_line_breaks(value)))).collect())
     }
 
     pub fn of_query(uri: &Uri) -> Self {
@@ -52,6 +69,10 @@ impl Fields {
 
     pub fn without_secrets(&self) -> Self {
         Self(self.0.iter().filter(|(name, _)| !is_secret(name)).cloned().collect())
+    }
+
+    pub fn remove(&mut self, name: &str) {
+        self.0.retain(|(key, _)| key != name);
     }
 
     pub fn bytes(&self) -> usize {
@@ -89,6 +110,15 @@ impl Fields {
         self.has(name).then(|| self.exact(name).trim().to_owned())
     }
 
+    /// The name of an existing file or folder. Unlike [`Self::text`], it keeps the spaces at its ends.
+    pub fn name(&self, field: &str) -> Option<String> {
+        Some(self.exact(field).to_owned()).filter(|name| !name.is_empty())
+    }
+
+    pub fn required_name(&self, field: &str) -> Result<String, Refusal> {
+        self.name(field).ok_or_else(|| wrong(field, "it is empty"))
+    }
+
     pub fn secret(&self, name: &str) -> PhraseText {
         PhraseText::new(self.exact(name))
     }
@@ -103,7 +133,9 @@ impl Fields {
 
     /// A folder on this computer; `~` is that of the user who runs Safelight.
     pub fn path(&self, name: &str) -> Result<RawPath, Refusal> {
-        let path = as_typed(self.required(name)?);
+        // A space at the end stays if a folder of that very name exists.
+        let typed = Some(self.exact(name).trim_start()).filter(|typed| !typed.is_empty());
+        let path = as_typed(typed.ok_or_else(|| wrong(name, "it is empty"))?.into());
         if path.is_absolute() {
             Ok(path.into())
         } else {
@@ -120,7 +152,7 @@ impl Fields {
 
     /// A folder with the options of [`super::forms::drive_options`], as commands take a drive.
     pub fn drive(&self, name: &str) -> Result<String, Refusal> {
-        Ok(self.path(name)?.as_path().display().to_string() + &self.drive_options()?)
+        Ok(escape_path(&self.path(name)?.as_path().display().to_string()) + &self.drive_options()?)
     }
 
     pub fn drive_options(&self) -> Result<String, Refusal> {

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use maud::{Markup, Render, html};
 
-use crate::fields::{Fields, is_secret};
+use crate::fields::{Fields, escape_line_breaks, is_secret};
 use crate::mistake::{self, ERROR_ID, Mistake};
 
 /// A hidden field of forms with something to fill in. Their errors are shown at the form.
@@ -81,7 +81,7 @@ impl Form<'_> {
 
     pub fn hidden(&self, name: &str, value: &str) -> Markup {
         self.hidden.borrow_mut().push((name.to_owned(), value.to_owned()));
-        html! { input type="hidden" name=(name) value=(value); }
+        html! { input type="hidden" name=(name) value=(escape_line_breaks(value)); }
     }
 
     pub fn input<'a>(&'a self, label: &'a str, name: &'a str) -> Input<'a> {
@@ -123,7 +123,12 @@ impl Form<'_> {
 
     pub fn checkbox(&self, label: impl Render, name: &str, value: &str, is_checked: bool) -> Markup {
         let is_checked = self.is_ticked(name, value, is_checked);
-        html! { label.choice { input type="checkbox" name=(name) value=(value) checked[is_checked]; div { (label) } } }
+        html! { label.choice { input type="checkbox" name=(name) value=(escape_line_breaks(value)) checked[is_checked]; div { (label) } } }
+    }
+
+    pub fn radio(&self, label: impl Render, name: &str, value: &str, is_checked: bool) -> Markup {
+        let is_checked = self.is_ticked(name, value, is_checked);
+        html! { label.choice { input type="radio" name=(name) value=(value) checked[is_checked]; div { (label) } } }
     }
 
     pub fn phrase(&self, typed: &str) -> Markup {
@@ -161,7 +166,7 @@ impl<'a> Input<'a> {
 
     /// What was typed the last time goes before its value.
     pub fn typed(self, typed: &Fields) -> Self {
-        Self { value: typed.text(self.name).unwrap_or(self.value), ..self }
+        Self { value: typed.name(self.name).unwrap_or(self.value), ..self }
     }
 
     pub fn hint(self, hint: &'a str) -> Self {
@@ -199,7 +204,7 @@ impl Render for Input<'_> {
                     autocomplete=(autocomplete) autocapitalize=[(!is_message).then_some("none")] spellcheck=(is_message)
                     aria-invalid=[error.map(|_| "true")] aria-describedby=[error] autofocus[error.is_some()] { (value) }
             } @else {
-                input type=[self.kind] name=(self.name) value=(value) list=[self.list] required[!self.is_optional]
+                input type=[self.kind] name=(self.name) value=(escape_line_breaks(&value)) list=[self.list] required[!self.is_optional]
                     autocomplete=(autocomplete) spellcheck="false"
                     aria-invalid=[error.map(|_| "true")] aria-describedby=[error] autofocus[error.is_some()];
             }
@@ -219,7 +224,7 @@ pub fn drive_options(form: &Form, typed: &Fields) -> Markup {
     ];
     html! {
         div.row {
-            (form.select("Kind of drive", "media", &kinds, typed.exact("media")))
+            (form.select("Type of drive", "media", &kinds, typed.exact("media")))
             (form.input("Limit, such as 2TB", "capacity").optional().typed(typed))
         }
     }

@@ -13,11 +13,7 @@ const LABELS: &[(&str, &str, &str)] = &[
         "Hours for copying",
         "Such as 22:00-07:00, or none for all day. Restores and photos in danger do not wait.",
     ),
-    (
-        "limit.yield",
-        "Leave room for calls",
-        "Uploads slow down while something else uses the connection.",
-    ),
+    ("limit.yield", "Leave room for calls", "Uploads slow down while something else uses the connection."),
     ("pause", "Pause copying", "Restores and photos in danger do not wait."),
     ("send.first", "Send this shoot first", "The name of a shoot to upload before all others, or none."),
     ("edits.gather", "Collect small edits for", "They are then uploaded together."),
@@ -79,7 +75,11 @@ const LABELS: &[(&str, &str, &str)] = &[
         "Address for phones and other computers",
         "The address at which they open these pages, such as 0.0.0.0:3212, or none.",
     ),
-    ("web.name", "Domain name", "The name that browsers use for this computer, such as photos.example.org, or none."),
+    (
+        "web.name",
+        "Domain name",
+        "The name that browsers use for this computer, such as photos.example.org, or none.",
+    ),
     (
         "web.proxy",
         "Reverse proxy in front of this computer",

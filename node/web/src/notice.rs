@@ -2,35 +2,75 @@
 
 use maud::{Markup, Render, html};
 use safelight_commands::kit::typable_address;
-use safelight_common::Notice;
 use safelight_common::notice::Kind;
+use safelight_common::{Notice, Step, notice};
 
-use crate::steps::{page_of, words_of};
+use crate::steps::{Reference, page_of, reference};
 
 fn words(notice: &Notice) -> String {
-    let part = |(kind, text): &(Kind, String)| match kind {
-        // Backticks set off commands, which pages do not show.
-        Kind::Words => text.replace('`', ""),
-        Kind::Text | Kind::Private | Kind::Public => text.clone(),
-        Kind::Address => {
-            typable_address(text).map_or_else(|| "the address under Details".into(), |(host, _)| host)
+    let mut all = String::new();
+    for (kind, text) in notice.parts() {
+        match kind {
+            // Backticks set off commands, which pages do not show.
+            Kind::Words => all += &text.replace('`', ""),
+            Kind::Text | Kind::Private | Kind::Public => all += text,
+            Kind::Address => {
+                all += &typable_address(text)
+                    .map_or_else(|| "the address under Details".into(), |(host, _)| host);
+            }
+            Kind::Trace => all += "see Details",
+            Kind::Terminal(instead) => all += instead,
+            Kind::Step(step) if !text.is_empty() => append_step(&mut all, step),
+            Kind::Step(_) | Kind::ErrorNumber => {}
         }
-        Kind::Trace => "see Details".into(),
-        Kind::Terminal(instead) => instead.clone(),
-        Kind::Step(step) if !text.is_empty() => words_of(step),
-        Kind::Step(_) | Kind::ErrorNumber => String::new(),
+    }
+    all
+}
+
+/// Continues a sentence with the place where `step` is taken. "Add a drive: COMMAND" becomes "Add a drive on the Places page", and
+/// "To check it: COMMAND" becomes "To check it, go to the Places page".
+fn append_step(text: &mut String, step: &Step) {
+    let (noun, preposition, verb) = match reference(step) {
+        Reference::Page(page) => (page.to_owned(), "on", "go to"),
+        Reference::Means(means) => (means, "with", "use"),
     };
-    notice.parts().iter().map(part).collect()
+    *text = if text.is_empty() || text.ends_with(". ") {
+        format!("{text}{}", capitalized(&noun))
+    } else if text.ends_with("Next: ") || text.ends_with("then ") {
+        format!("{text}{verb} {noun}")
+    } else if let Some(clause) = text.strip_suffix(": ") {
+        if lacks_main_clause(clause) {
+            format!("{clause}, {verb} {noun}")
+        } else {
+            format!("{clause} {preposition} {noun}")
+        }
+    } else if let Some(start) = text.strip_suffix(" with ") {
+        format!("{start} {preposition} {noun}")
+    } else {
+        format!("{text}{noun}")
+    };
+}
+
+/// Whether the last sentence of `text` is only a purpose or a condition so far.
+fn lacks_main_clause(text: &str) -> bool {
+    let last =
+        text.rsplit(". ").next().unwrap_or_default().rsplit("; ").next().unwrap_or_default().to_lowercase();
+    let starts_with = |words: &[&str]| words.iter().any(|word| last.starts_with(word));
+    let has_order = last.contains(", ") && !last.contains(", or ") && !last.contains(", and ");
+    starts_with(&["to ", "for ", "if ", "once ", "when "]) && !has_order
+}
+
+fn capitalized(text: &str) -> String {
+    let mut letters = text.chars();
+    letters.next().map(|first| first.to_uppercase().chain(letters).collect()).unwrap_or_default()
 }
 
 /// A notice within a line: with a full stop, and a capital unless it begins with a name.
 pub fn sentence(notice: impl Into<Notice>) -> String {
     let notice = notice.into();
     let mut text = words(&notice).trim_end().to_owned();
-    if let Some(first) = text.chars().next()
-        && !matches!(notice.parts(), [(Kind::Private | Kind::Public, _), ..])
-    {
-        text.replace_range(..first.len_utf8(), &first.to_uppercase().to_string());
+    if !matches!(notice.parts(), [(Kind::Private | Kind::Public, _), ..]) {
+        text = capitalized(&text);
     }
     if text.is_empty() || text.ends_with(['?', '.']) { text } else { text + "." }
 }
@@ -70,13 +110,24 @@ pub fn noted(name: impl Render, notice: &Notice) -> Markup {
 
 /// A notice as a paragraph, with a button for each step if the visitor may take it. A bare step is its button alone.
 pub fn advised(notice: &Notice, may_decide: bool, is_urgent: bool) -> Markup {
-    let mut pages: Vec<_> = notice.steps().filter(|_| may_decide).filter_map(page_of).collect();
-    pages.dedup();
+    let pages = if may_decide { pages_of(notice) } else { Vec::new() };
     html! {
-        @if pages.is_empty() || !is_bare(notice) { p { @if is_bare(notice) { "Next: " } (sentence(notice)) } }
+        @if !is_bare(notice) { p { (sentence(notice)) } }
+        @else if pages.is_empty() { p { (sentence(notice!("Next: {}", notice))) } }
         (details(notice, may_decide))
-        @for (label, path) in pages { a.button.main[is_urgent] href=(path) { (label) } }
+        @for (index, (label, path)) in pages.into_iter().enumerate() { a.button.main[is_urgent && index == 0] href=(path) { (label) } }
     }
+}
+
+/// The label and the address of each page that a notice's steps lead to. One page gets one button.
+pub fn pages_of(notice: &Notice) -> Vec<(&'static str, &'static str)> {
+    let mut pages: Vec<(&str, &str)> = Vec::new();
+    for (label, path) in notice.steps().filter_map(page_of) {
+        if pages.iter().all(|(_, other)| *other != path) {
+            pages.push((label, path));
+        }
+    }
+    pages
 }
 
 /// Whether the notice is a step and nothing else.
@@ -87,7 +138,7 @@ pub fn is_bare(notice: &Notice) -> bool {
 #[cfg(test)]
 mod tests {
     use safelight_common::notice::{public, terminal};
-    use safelight_common::{Failure, NodeError, Step, notice};
+    use safelight_common::{Failure, NodeError};
 
     use super::*;
 
@@ -107,10 +158,28 @@ mod tests {
 
     #[test]
     fn a_step_is_a_button_only_here_and_for_who_may_decide() {
-        let notice =
-            notice!("`{}` lists it; there: {}", Step::Nodes, Step::Trash.there()).offering(Step::CheckPhrase);
-        assert_eq!(sentence(&notice), "“See your places” lists it; there: “See the trash”.");
+        let notice = notice!("`{}` lists it. Check there: {}", Step::Nodes, Step::Trash.there())
+            .offering(Step::CheckPhrase);
+        assert_eq!(sentence(&notice), "The Places page lists it. Check there on the Trash page.");
         assert_eq!([true, false].map(|may| advised(&notice, may, false).0.matches("href").count()), [2, 0]);
+    }
+
+    #[test]
+    fn a_command_becomes_the_page_where_it_is_done() {
+        for (notice, text) in [
+            (notice!("add a drive: {}", Step::AddVolume), "Add a drive on the Places page."),
+            (
+                notice!("It is full. To make room: {}", Step::Trash),
+                "It is full. To make room, go to the Trash page.",
+            ),
+            (
+                notice!("if it is gone, report it: {}", Step::Lost),
+                "If it is gone, report it on the Places page.",
+            ),
+            (notice!("read them with `{}`", Step::Salvage), "Read them with the command under Details."),
+        ] {
+            assert_eq!(sentence(&notice), text);
+        }
     }
 
     #[test]

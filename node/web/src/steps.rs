@@ -44,22 +44,22 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         }
         Buckets | CheckBucket | GrowBucket { .. } => ("See your buckets", "/places"),
         AddBucket | TakeBucket { .. } => ("Add the bucket", "/places/bucket"),
-        Replace { .. } => ("See the recovery plan", "/recover"),
+        Replace { .. } | Takeover | FetchFolders => ("See the recovery plan", "/recover/photos"),
         Guests | HostGuest { .. } => ("Room for others", "/places/guests"),
         AcceptFewerCopies { .. } => ("Make room", "/settings/room"),
         Doctor => ("Check the connections", "/places#connections"),
-        Invite | InviteStudio | CallNode => ("Add a place", "/places/add"),
+        Invite | InviteStudio | CallNode => ("Add an off-site copy", "/places/add"),
         AnswerInvite | ConfirmInvite { .. } => ("Answer it", "/places/add"),
         RefuseInvite => ("Refuse it", "/places/add"),
         Trash => ("See the trash", "/trash"),
         ReleaseBrake => ("Confirm it", "/trash"),
-        Undelete => ("Take photos back", "/trash"),
-        Restore | RestoreAll | FetchFolders | RefillFile { .. } => ("Bring photos back", "/recover"),
-        Drill { .. } => ("Rehearse a loss", "/recover"),
+        Undelete => ("Restore from the trash", "/trash"),
+        Restore | RestoreAll | RefillFile { .. } => ("Restore photos", "/recover"),
+        Drill { .. } => ("Test a restore", "/recover#drill"),
         SupportBundle => ("Get a report", "/settings"),
         Links | EndLink => ("See your links", "/links"),
         History | RestoreFolder { .. } | RefillFolder { .. } | RestoreWorking => {
-            ("Bring files back", "/recover/history")
+            ("Restore the files", "/recover/history")
         }
         ForgetWorking | ForgetInFolder { .. } => ("I did that myself", "/recover/history"),
         AcceptChanges | AcceptInFolder { .. } => ("Accept the changes", "/recover/history"),
@@ -84,31 +84,46 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
     })
 }
 
-/// What a sentence on a page says in place of a step's command.
-pub fn words_of(step: &Step) -> String {
+/// How a sentence on a page refers to a step, in place of its command.
+pub enum Reference {
+    /// The page on which the step is taken, such as "the Places page".
+    Page(&'static str),
+    /// Anything else that the step is taken with, such as "the command under Details".
+    Means(String),
+}
+
+pub fn reference(step: &Step) -> Reference {
     use Step::*;
     let setting = |key| label(key).map(|label| format!("the setting “{label}”"));
-    let words = match step {
+    let means = match step {
         Setting { key } => setting(key.as_str()),
         Announce | AnnouncePort => setting("announce"),
+        Remote { there } => return reference(there),
         WorkingFolder => setting("working.folder"),
-        Remote { there } => Some(words_of(there)),
+        AcceptDamaged { .. } => return Reference::Page("the card’s page"),
+        HandOver { .. } => return Reference::Page("the overview"),
+        Run => Some("Safelight".into()),
+        Open => Some("Safelight’s entry in the menu".into()),
+        Join | JoinSeeding => Some("an invite".into()),
+        Recover | RecoverFromPeer => Some("a recovery on a new computer".into()),
         _ => None,
     };
-    words.or_else(|| page_of(step).map(|(label, _)| format!("“{label}”"))).unwrap_or_else(|| {
-        String::from(match step {
-            Run => "Safelight",
-            AcceptDamaged { .. } => {
-                "“Accept the damaged files” on the card’s page, or the command under Details"
-            }
-            HandOver { .. } => "“Hand over”",
-            Takeover => "“This replaces …” under Places",
-            Open => "opening Safelight from the menu",
-            Join | JoinSeeding => "joining with an invite",
-            Recover | RecoverFromPeer => "a recovery on a new computer",
-            Salvage | SalvageDrives => "“Rescue photos from drives” on a new computer",
-            Rekey | RekeyWithPhrase => "a change of keys (see Details)",
-            _ => "the command under Details",
-        })
-    })
+    match (means, page_of(step)) {
+        (Some(means), _) => Reference::Means(means),
+        (None, Some((_, path))) => Reference::Page(page_name(path)),
+        (None, None) => Reference::Means("the command under Details".into()),
+    }
+}
+
+fn page_name(path: &str) -> &'static str {
+    match path.split(['/', '#']).nth(1).unwrap_or_default() {
+        "shoots" => "the Shoots page",
+        "add" => "the Add photos page",
+        "places" => "the Places page",
+        "recover" => "the Recover page",
+        "settings" => "the Settings page",
+        "trash" => "the Trash page",
+        "links" => "the Client links page",
+        _ => "the overview",
+    }
 }

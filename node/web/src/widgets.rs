@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use maud::{Markup, Render, html};
+use safelight_commands::overview::summary;
 use safelight_common::units::{bytes, counted, number};
 use safelight_common::{Notice, PhraseText, Verdict, progress};
 
@@ -21,6 +22,17 @@ pub enum Tone {
     Quiet,
 }
 
+impl From<summary::Tone> for Tone {
+    fn from(tone: summary::Tone) -> Self {
+        match tone {
+            summary::Tone::Safe => Self::Safe,
+            summary::Tone::Busy => Self::Busy,
+            summary::Tone::Risk => Self::Risk,
+            summary::Tone::Quiet => Self::Quiet,
+        }
+    }
+}
+
 impl Render for Tone {
     fn render_to(&self, class: &mut String) {
         class.push_str(match self {
@@ -35,7 +47,7 @@ impl Render for Tone {
 pub fn verdict_words(verdict: Verdict) -> (Tone, &'static str) {
     match verdict {
         Verdict::Safe { .. } => (Tone::Safe, "safe"),
-        Verdict::CatchingUp => (Tone::Busy, "being copied"),
+        Verdict::CatchingUp => (Tone::Busy, "backing up"),
         Verdict::AtRisk => (Tone::Risk, "at risk"),
         Verdict::Lost => (Tone::Risk, "partly lost"),
     }
@@ -114,7 +126,7 @@ pub fn how_far(job: &JobDoc) -> Markup {
             @if let Some(total) = now.bytes_total { (bar(&now.phase, now.bytes_done, total)) }
             small { (sentence(progress::line(now, job.seconds_left.map(Duration::from_secs)))) }
         } @else {
-            small { "It has begun." }
+            small { "Starting…" }
         }
     }
 }

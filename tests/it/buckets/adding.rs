@@ -32,9 +32,9 @@ fn what_is_wrong_is_said_in_plain_words_and_nothing_is_added() {
         ),
         ("PUT", || Fault::Refuse(403, "AccessDenied", KEY_ID), "does not let these keys write"),
         ("GET /probes/", || Fault::Flip, "other bytes"),
-        ("versions", || Fault::Replace("STANDARD", "GLACIER"), "archive class"),
+        ("versions", || Fault::Replace("STANDARD", "GLACIER"), "archive storage"),
         ("GET", || Fault::Replace("Date: ", "Date: Mon, 01 Jan 2024 00:00:00 GMT\r\nOld: "), "clocks"),
-        ("GET", || Fault::Replace("ListVersionsResult", "html"), "like a bucket"),
+        ("GET", || Fault::Replace("ListVersionsResult", "html"), "not an S3 bucket"),
         ("GET", || Fault::Refuse(503, "SlowDown", ""), "overloaded"),
     ];
     for (words, fault, sentence) in cases {
@@ -72,7 +72,10 @@ fn typed_keys_do_not_show_and_one_provider_is_one_place_and_other_libraries_stay
     cluster
         .ask("studio", &server.add_words("plain/a/folder", &["--site", "sky", "--capacity", "1GB"]))
         .done();
-    assert!(warns(&cluster.status("studio"), "cloud and sky are at one provider, and count as one place"));
+    assert!(warns(
+        &cluster.status("studio"),
+        "cloud and sky are at one provider, so they count as one place"
+    ));
 
     let probes = server.proxy.asked("PUT probes");
     other.ask("studio", &server.add_words("photos", &NEW)).refused(&["another library"]);

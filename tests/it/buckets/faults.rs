@@ -110,7 +110,7 @@ fn an_emptied_or_archived_bucket_does_not_count() {
         false => has(line, "GET").then_some(Fault::Refuse(403, "InvalidObjectState", "")),
     });
     check(&cluster).exit(3);
-    cluster.until("studio", "it is told", |status| is_at_risk(status) && warns(status, "archive class"));
+    cluster.until("studio", "it is told", |status| is_at_risk(status) && warns(status, "archive storage"));
     server.proxy.heal();
     check(&cluster).done();
     cluster.until_safe("studio", "Wedding");
@@ -130,7 +130,7 @@ fn an_emptied_or_archived_bucket_does_not_count() {
     let drill = || cluster.ask("studio", &words!["drill", "--without", "studio"]);
     drill().done();
     server.proxy.set(|line| has(line, "GET /records/").then_some(Fault::Flip));
-    assert!(drill().exit(3)["failed"].to_string().contains("no way back"));
+    assert!(drill().exit(3)["failed"].to_string().contains("could not recover the library"));
 }
 
 #[test]

@@ -49,7 +49,7 @@ fn trying_the_kit_leaves_the_bucket_with_the_computer_that_answers() {
     let cluster = first_evening(&server, &[]);
     let (card, before) = (wedding(&cluster), cluster.status("studio")["buckets"][0]["node"].clone());
     let trial = recover(&cluster, &server, "trial", &[]);
-    assert!(trial.err.contains("the bucket stays with it"), "{trial:#?}");
+    assert!(trial.err.contains("keeps managing the bucket"), "{trial:#?}");
     assert_same(&card, &cluster.place("back-trial/Wedding"));
     assert_eq!(super::check(&cluster).done()["buckets"][0]["node"], before);
 }

@@ -36,7 +36,7 @@ fn switch_off(cluster: &mut Cluster, node: &str) {
 }
 
 #[test]
-fn a_vault_tells_of_a_wedding_that_only_the_bucket_knows_and_a_studio_brings_it_back() {
+pub fn a_vault_tells_of_a_wedding_that_only_the_bucket_knows_and_a_studio_brings_it_back() {
     let Some(server) = Server::start() else { return };
     let mut cluster = with_laptop(&server);
     cluster.join("vm", &["cloud,capacity=100KB"]);
@@ -59,6 +59,7 @@ fn a_vault_tells_of_a_wedding_that_only_the_bucket_knows_and_a_studio_brings_it_
     assert!(taken.code == Some(0) && taken.err.contains("in use again"), "{taken:#?}");
     cluster.ask("vm", &words!["bucket", "check"]).exit(3);
     cluster.until("laptop", "it is told", |status| warns(status, "Do not delete the bucket"));
+    crate::web::show_overview(&cluster, "laptop", "work-in-bucket");
 
     assert_eq!(
         cluster.ask("laptop", &server.add_words("photos", &[])).done()["buckets"][0]["unknown_bytes"],
@@ -84,7 +85,7 @@ fn a_removed_studio_deletes_nothing_through_the_bucket_and_its_work_there_is_tol
     let removed =
         cluster.ask("laptop", &words!["remove", "studio", "--phrase-file", cluster.phrase()]).done();
     assert_eq!(removed["may_hold_unknown_work"], true);
-    let reminder = "looked after the bucket photos was removed";
+    let reminder = "managed the bucket photos was removed";
     assert!(warns(&cluster.status("laptop"), reminder));
     cluster.ask("laptop", &server.add_words("photos", &[])).done();
     cluster.until_safe("laptop", "Spring");
@@ -219,8 +220,7 @@ fn a_former_tender_that_comes_back_does_not_end_the_retirement_of_the_bucket() {
     let volume = until_bucket(&cluster, "laptop", "tended_here", true)["volume"].clone();
     cluster.ask("laptop", &words!["rule", "set", "1-1-0"]).done();
     cluster.ask("laptop", &words!["volume", "retire", volume.as_str().expect("an id")]).done();
-    let status =
-        cluster.until("laptop", "it waits for the studio", |status| warns(status, "it stands in for"));
+    let status = cluster.until("laptop", "it waits for the studio", |status| warns(status, "It covers for"));
     assert_eq!(status["buckets"][0]["retired"], false);
     cluster.stop("laptop");
     cluster.start("studio");

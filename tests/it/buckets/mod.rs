@@ -6,7 +6,7 @@ mod contract;
 mod faults;
 mod forgotten;
 mod line;
-mod merging;
+pub mod merging;
 mod places;
 pub mod proxy;
 pub mod server;

@@ -49,8 +49,8 @@ fn folders_and_set_up_come_back_from_the_words_and_the_keys() {
             .ok_or(listed.out)
     });
     until_bucket(&cluster, "studio", "enough_alone", true);
-    let said = text(&cluster, &words!["status"]);
-    assert!(said.contains("It alone brings everything back. It is not locked"), "{said}");
+    let said = text(&cluster, &words!["status", "--details"]);
+    assert!(said.contains("This bucket alone can restore everything. It is not locked"), "{said}");
     let (shoot, folder) = (tree(&cluster.restore_all("studio", "before", &[])), tree(&work));
     assert_keys_stay_secret(&mut cluster);
     cluster.burn("studio");
@@ -87,7 +87,7 @@ fn a_thief_with_the_studio_and_its_keys_erases_nothing_that_is_locked() {
     let Some(server) = Server::start() else { return };
     let mut cluster = first_evening(&server, &["--lock"]);
     let card = wedding(&cluster);
-    assert!(text(&cluster, &words!["status"]).contains("It cannot be erased before"));
+    assert!(text(&cluster, &words!["status", "--details"]).contains("It cannot be erased before"));
     let upload = format!("PUT {}", server.list("shards/")[0].key);
     let theft = rfc3339(wall_millis());
     thread::sleep(Duration::from_secs(2));
@@ -123,7 +123,7 @@ fn a_thief_with_the_studio_and_its_keys_erases_nothing_that_is_locked() {
     assert_eq!(server.proxy.asked(&upload) - server.proxy.asked(&format!("{upload} retention")), 1);
     cluster.ask("new", &words!["rule", "set", "1-1-0"]).done();
     cluster.ask("new", &words!["retire", "renamed"]).done();
-    cluster.until("new", "she is reminded", |status| warns(status, "left out a part of the bucket"));
+    cluster.until("new", "she is reminded", |status| warns(status, "skipped part of the bucket"));
 }
 
 #[test]

@@ -32,9 +32,9 @@ fn a_drive_is_plugged_in_by_its_name_and_its_limit_is_raised() {
     cluster.until_online("studio", 2);
     cluster.ask("studio", &words!["volume", "eject", usb]).done();
     take_card(&cluster);
-    until_advised(&cluster, "plug in the drive Red T7");
+    until_advised(&cluster, "plug in Red T7");
     add("capacity=5MB");
-    let advice = until_advised(&cluster, "raise the limit of the drive Red T7");
+    let advice = until_advised(&cluster, "raise the limit of Red T7");
     add(advice.rsplit(',').next().expect("an option").trim_end_matches('\''));
     cluster.until_safe("studio", "Smith");
 }
@@ -92,7 +92,8 @@ fn changed_keys_put_the_kit_out_of_date() {
     cluster.ask("studio", &server.add_words("photos", &NEW)).done();
     cluster.until_online("studio", 2);
     let make_kit = || cluster.ask("studio", &words!["kit", "--phrase-file", cluster.phrase()]).done();
-    let is_outdated = || Http::of(&cluster, "studio").get("/").text().contains("A new recovery kit");
+    let is_outdated =
+        || Http::of(&cluster, "studio").get("/").text().contains("Your recovery kit is out of date");
     make_kit();
     assert!(!is_outdated());
     server.change_secret("another/secret+0816");

@@ -98,19 +98,21 @@ fn anna_at_bens() -> (Cluster, Tree, Cluster) {
 fn a_guests_brake_is_released_apart_from_the_hosts() {
     let (anna, _, ben) = anna_at_bens();
     anna.ask("studio", &words!["delete", "Anna wedding"]).done();
-    ben.until("studio", "he is asked", |status| warns(status, "whether they meant it"));
-    anna.until("studio", "she hears of it", |status| warns(status, "when its owner says"));
+    ben.until("studio", "he is asked", |status| warns(status, "before you confirm that"));
+    anna.until("studio", "she hears of it", |status| warns(status, "Its owner must confirm"));
     ben.ask("studio", &words!["config", "brake", "release"]).done();
     assert_ne!(guests(&ben, "studio")[0]["held_bytes"], 0);
     assert_eq!(ben.ask("studio", &words!["guests", "release", "Anna"]).done()["guests"][0]["held_bytes"], 0);
-    anna.until("studio", "nothing waits for him", |status| !warns(status, "when its owner says"));
+    anna.until("studio", "nothing waits for him", |status| !warns(status, "Its owner must confirm"));
 }
 
 #[test]
 fn a_notice_that_is_taken_back_leaves_the_off_site_copy_in_use() {
     let (anna, went, ben) = anna_at_bens();
     ben.ask("studio", &words!["guests", "notice", "Anna"]).done();
-    anna.until("studio", "she is told", |status| warns(status, "New cards and edits no longer go there"));
+    anna.until("studio", "she is told", |status| {
+        warns(status, "New cards and edits are no longer backed up there")
+    });
     one(&anna.place("later"), "B.CR3", 77, 100_000);
     let later = words!["ingest", anna.place("later"), "--shoot", "Later", "--wait", "safe"];
     assert_eq!(anna.ask("studio", &later).exit(3)["safe_to_format"], false);
@@ -158,7 +160,7 @@ fn a_guest_whose_drive_has_died_gets_another() {
     ben.start("studio");
     eventually(|| {
         let reply = anna.ask("studio", &words!["volume", "lost", column(&volumes, "id")[at]]);
-        warns(&ben.status("studio"), "given its drive up").then_some(()).ok_or(reply.err)
+        warns(&ben.status("studio"), "reported its drive as lost").then_some(()).ok_or(reply.err)
     });
     ben.ask("studio", &words!["guests", "remove", "Anna"]).done();
     host(&ben, "studio", "Anna", &anna.invite("studio"), ",capacity=50MB").done();

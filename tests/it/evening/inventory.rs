@@ -88,7 +88,7 @@ fn a_drive_with_the_backup_of_a_guest_is_not_retired_and_its_loss_reaches_the_gu
         column(&status["volumes"], "state").contains(&"unavailable".into())
     });
     let lost = host.ask("studio", &words!["volume", "lost", backup]);
-    assert!(lost.err.contains("was on that drive, too"), "{lost:#?}");
+    assert!(lost.err.contains("was on that drive too"), "{lost:#?}");
     guest.until("studio", "it is at risk", |status| status["verdict"] == "at-risk");
 }
 
@@ -184,7 +184,7 @@ fn a_computer_is_not_retired_while_its_originals_are_a_copy() {
         has_retired_drive(status) && warns(status, "This computer is still needed: the originals in")
     });
     let status = cluster.until("new", "it waits, too", |status| {
-        has_retired_drive(status) && warns(status, "studio cannot go yet")
+        has_retired_drive(status) && warns(status, "studio cannot be retired yet")
     });
     assert!(!has_retired_computer(&status) && !has_retired_computer(&cluster.status("studio")), "{status:#}");
     cluster.ask("studio", &words!["watch", "remove", jobs]).done();
@@ -203,7 +203,7 @@ fn originals_stay_gone_when_the_blank_drive_that_replaced_theirs_is_unplugged() 
     protect(&cluster, &drive.join("Jobs"));
     drop(old);
     let blank = Plugged::at(&drive, &cluster.place("blank"), "ext4");
-    let are_gone = |status: &Value| status["shoots"].to_string().contains("its originals is gone");
+    let are_gone = |status: &Value| status["shoots"].to_string().contains("the originals is missing");
     cluster.until("studio", "they are missed", are_gone);
     cluster.stop("studio");
     drop(blank);
@@ -303,7 +303,7 @@ fn a_drive_with_originals_is_not_retired_together_with_its_computer() {
     cluster.ask("studio", &words!["volume", "eject", cluster.volume("studio", "usb")]).done();
     drop(plugged);
     cluster.until("studio", "they are missed", |status| {
-        status["shoots"].to_string().contains("its originals is gone")
+        status["shoots"].to_string().contains("the originals is missing")
     });
 }
 

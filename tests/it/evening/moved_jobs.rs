@@ -122,7 +122,7 @@ fn a_job_that_was_edited_and_arrives_under_another_name_has_no_conflict() {
         let names = column(&status["shoots"], "name");
         names.len() == 2 && names.contains(&"Final".to_owned()) && !names.contains(&"Jones".to_owned())
     });
-    assert!(!warns(&status, "two edits"), "{status:#}");
+    assert!(!warns(&status, "two conflicting edits"), "{status:#}");
     assert_eq!(desk.cluster.ask("studio", &words!["send", "Final"]).done()["files"], PHOTOS + 1);
 }
 

@@ -111,7 +111,7 @@ fn a_card_needs_its_originals_and_goes_to_the_backup_drive_once_that_is_back() {
     );
     assert_eq!(cluster.status("studio")["shoots"][0]["files_without_original"], 1);
     let told = text(&cluster, &words!["status"]);
-    assert!(told.contains("none at all of 'Hotel': keep any cards"), "{told}");
+    assert!(told.contains("No originals of 'Hotel' are on this computer"), "{told}");
     work_in(&cluster, "studio", &cluster.place("work"));
     assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
     cluster.ask("studio", &words!["config", "quarantine", "2s"]).done();
@@ -178,7 +178,7 @@ fn originals_in_a_drawer_count_for_half_a_year() {
     eventually(|| {
         (cluster.ask("studio", &words!["nodes"]).code == Some(0)).then_some(()).ok_or(studio.said())
     });
-    until_advised(&cluster, "leave it in until it has been read");
+    until_advised(&cluster, "leave it connected until Safelight has checked it");
     assert_eq!(
         cluster.ask("studio", &words!["plan", "lose", cluster.volume("studio", "ssd")]).done()["after"],
         "at-risk"
@@ -255,7 +255,7 @@ fn originals_that_were_cut_short_or_removed_are_no_copy() {
     assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
     let photo = work.join(tree(&work).into_keys().next().expect("its copy"));
     fs::write(&photo, "cut").expect("cut short");
-    until_advised(&cluster, "bring back the save before");
+    until_advised(&cluster, "restore the previous version");
     cluster.ask("studio", &words!["verify"]).exit(3);
     fs::remove_file(&photo).expect("removed");
     cluster.until("studio", "that is recorded", |_| {
@@ -333,7 +333,7 @@ fn originals_that_were_deleted_do_not_count_again_when_their_drive_is_unplugged(
     let Some(plugged) = Plugged::at(&drive, &cluster.place("image"), "ext4") else { return };
     protect(&cluster, &drive.join("Jobs"));
     fs::remove_dir_all(drive.join("Jobs")).expect("deleted");
-    let is_gone = |status: &Value| status["shoots"].to_string().contains("originals is gone");
+    let is_gone = |status: &Value| status["shoots"].to_string().contains("originals is missing");
     cluster.until("studio", "they are missed", is_gone);
     cluster.stop("studio");
     drop(plugged);

@@ -20,7 +20,7 @@ fn backup_folders_of_two_computers_on_one_drive_count_as_one() {
 
     cluster.stop("studio");
     let _studio = run_comparing(&cluster, &[]);
-    let one_drive = "are on one drive, and count as one";
+    let one_drive = "are on one drive, so they count as one";
     assert!(!warns(&cluster.status("studio"), one_drive));
     let own = drive.join("desk");
     cluster.ask("studio", &words!["volume", "add", format!("{},media=usb", own.display())]).done();

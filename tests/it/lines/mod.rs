@@ -2,7 +2,7 @@
 
 mod order;
 mod recovery;
-mod savings;
+pub mod savings;
 
 use std::fs::File;
 use std::path::Path;

@@ -79,7 +79,7 @@ fn the_pages_pause_resume_and_put_a_shoot_first() {
     let page = format!("/shoots/{id}");
     shows(&page, "Send this shoot first");
     send(&owner, &page, "/line/first", &[("shoot", id)]);
-    shows(&page, "It goes before all other shoots.");
+    shows(&page, "It is uploaded before all other shoots.");
 }
 
 #[test]
@@ -89,9 +89,9 @@ fn a_drive_is_offered_once_the_hours_stretch_the_upload_beyond_a_week() {
     archive(&cluster, 3, 8_000_000);
     let status =
         cluster.until("studio", "a time is told", |status| status["shoots"][0]["eta_seconds"].is_u64());
-    assert!(!warns(&status, "Carrying a drive"), "{status:#}");
+    assert!(!warns(&status, "faster to carry a drive"), "{status:#}");
     set(&cluster, "studio", "limit.hours", "03:00-03:01");
-    cluster.until("studio", "a drive is offered", |status| warns(status, "Carrying a drive"));
+    cluster.until("studio", "a drive is offered", |status| warns(status, "faster to carry a drive"));
 }
 
 /// A paused studio with a card, whose second drive has gone with pieces that wait for a vault.

@@ -46,7 +46,7 @@ fn the_node_goes_on_by_itself_once_the_folder_is_there() {
     let (back, away) = (cluster.place("back"), cluster.place("away"));
     fs::rename(&back, &away).expect("unplugged");
     cluster.start("new");
-    cluster.until("new", "it waits", |status| warns(status, "waits for that folder"));
+    cluster.until("new", "it waits", |status| warns(status, "waiting for that folder"));
     fs::rename(&away, &back).expect("plugged in");
     let status = cluster.until("new", "it is done", |status| warns(status, "recovery has finished: 3 files"));
     assert!(!warns(&status, "was interrupted"), "{status:#}");
@@ -88,7 +88,7 @@ fn a_folder_goes_on_filling_after_an_outage_and_a_kill() {
     fs::create_dir(&new).expect("made");
     cluster.ask("new", &words!["config", "working.folder", new]).done();
     cluster.ask("new", &words!["working", "restore", "--timeout", "1s"]).exit(3);
-    cluster.until("new", "it waits", |status| warns(status, "goes on by itself"));
+    cluster.until("new", "it waits", |status| warns(status, "is running"));
     cluster.kill("new");
     assert!(!new.join("Smith/A.CR3").exists());
     let away = cluster.place("away");
@@ -96,11 +96,11 @@ fn a_folder_goes_on_filling_after_an_outage_and_a_kill() {
     cluster.start("friend");
     cluster.start("new");
     cluster.introduce("new", "friend");
-    cluster.until("new", "it waits", |status| warns(status, "waits for that folder"));
+    cluster.until("new", "it waits", |status| warns(status, "waiting for that folder"));
     fs::rename(&away, &new).expect("plugged in");
     let back = eventually(|| fs::read(new.join("Smith/A.CR3")).map_err(|error| error.to_string()));
     assert!(back == photos::noise(44, 0, 1_500_000));
-    cluster.until("new", "it is done", |status| !warns(status, "goes on by itself"));
+    cluster.until("new", "it is done", |status| !warns(status, "is running"));
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn a_folder_is_awaited_for_90_days_and_that_it_never_came_is_told_for_30() {
         eventually(|| {
             let status = cluster.ask("new", &words!["status"]).out;
             let said =
-                ["waits for that folder", "that folder is not there"].map(|words| status.contains(words));
+                ["waiting for that folder", "that folder is not there"].map(|words| status.contains(words));
             if status.contains("verdict") && said == wanted {
                 Ok(())
             } else {

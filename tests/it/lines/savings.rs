@@ -130,7 +130,7 @@ fn a_carrier_on_its_way_is_named_after_a_fire_and_so_is_its_damage() {
 }
 
 #[test]
-fn a_carrier_with_work_that_the_friend_has_not_heard_of_is_not_called_empty() {
+pub fn a_carrier_with_work_that_the_friend_has_not_heard_of_is_not_called_empty() {
     let (mut cluster, carrier) = with_a_carrier_on_its_way();
     cluster.kill("friend");
     one(&cluster.place("card"), "A.CR3", 3, 1_000_000);
@@ -144,8 +144,9 @@ fn a_carrier_with_work_that_the_friend_has_not_heard_of_is_not_called_empty() {
     let there = cluster.place("carrier there");
     fs::rename(&carrier, &there).expect("carried");
     cluster.ask("friend", &words!["volume", "add", there]).done();
-    let status = cluster.until("friend", "it warns", |status| warns(status, "may be its only copy"));
+    let status = cluster.until("friend", "it warns", |status| warns(status, "may be the only copy"));
     assert!(status["has_unknown_cargo"] == true && !warns(&status, "unloaded"), "{status:#}");
+    crate::web::show_overview(&cluster, "friend", "work-on-carried-drive");
     cluster.start("studio");
     cluster.introduce("studio", "friend");
     cluster.until_safe("studio", "Hotel");

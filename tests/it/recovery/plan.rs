@@ -280,7 +280,7 @@ fn repair_leaves_room_for_the_folder() {
     cluster.ask("new", &recover).done();
     cluster.start("new");
     cluster.ask("new", &words!["lost", "studio"]).done();
-    cluster.until("new", "room is reserved", |status| warns(status, "kept free for your folders"));
+    cluster.until("new", "room is reserved", |status| warns(status, "free for your folders"));
 
     cluster.ask("new", &words!["config", "working.folder", disk.join("Photos")]).done();
     cluster.ask("new", &words!["working", "restore"]).done();

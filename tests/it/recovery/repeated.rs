@@ -38,7 +38,7 @@ fn the_plan_continues_after_a_kill_and_the_owners_work_stays() {
     files.insert(edited.clone(), tree(&work)[&edited]);
 
     cluster.start("new");
-    let status = cluster.until("new", "it goes on", |status| warns(status, "goes on by itself"));
+    let status = cluster.until("new", "it goes on", |status| warns(status, "is running"));
     assert!(!warns(&status, "working forget"), "{status:#}");
     ["friend", "cloud"].into_iter().for_each(|vault| set(&cluster, vault, "limit.up", "none"));
     until_back(&files, &work);

@@ -120,7 +120,7 @@ fn a_save_that_only_the_other_studio_saw_on_their_drive_is_no_conflict() {
     });
     write(&top, ".away/Smith/1.xmp", b"on the road again");
     fs::rename(top.join(".away"), &jobs).expect("back");
-    assert!(!warns(&files_on(&cluster, "laptop", 4), "knew nothing"));
+    assert!(!warns(&files_on(&cluster, "laptop", 4), "conflicting edits"));
 }
 
 #[test]

@@ -94,8 +94,8 @@ fn a_drive_that_leaves_right_after_a_copy_is_not_safe() {
     assert!(cluster.status("studio")["not_backed_up"].to_string().contains("unplugged before"));
     let _first = Plugged::at(&cluster.place("media/T7 1"), &image, "ext4");
     cluster.until("studio", "she is told", |status| {
-        warns(status, "since another has its name")
-            && status["not_backed_up"].to_string().contains("taken its old path")
+        warns(status, "Another drive has its old name")
+            && status["not_backed_up"].to_string().contains("now has its old path")
     });
 }
 
@@ -174,7 +174,7 @@ fn a_drive_that_is_away_is_not_safe_once_less_is_left_out() {
     cluster.kill("studio");
     cluster.start("studio");
     cluster.until("studio", "she is told", |status| {
-        status["not_backed_up"].to_string().contains("no longer leave out")
+        status["not_backed_up"].to_string().contains("no longer exclude")
     });
     cluster.ask("studio", &words!["watch", "exclude", "*.psb"]).done();
     cluster.ask("studio", &words!["watch", "leave-out"]).done();
@@ -279,7 +279,7 @@ fn a_mount_inside_a_folder_is_not_emptied_by_leaving() {
     write(&work, "Films/a.mov", b"a film");
     recorded(&cluster, &work);
     drop(drive);
-    cluster.until("studio", "she is told", |status| warns(status, "nothing is mounted"));
+    cluster.until("studio", "she is told", |status| warns(status, "No drive is connected"));
     write(&work, "Smith/notes.txt", b"later");
     let listed = || cluster.ask("studio", &words!["files", "--folder", work]).out;
     cluster.until("studio", "the next moment", |_| listed().contains("notes.txt"));
@@ -329,8 +329,7 @@ fn work_that_is_saved_beneath_an_unplugged_drive_counts_until_it_is_moved_or_pro
     let [point, image, aside] = ["media/T7", "image", "aside"].map(|name| cluster.place(name));
     let Some(drive) = Plugged::at(&point, &image, "ext4") else { return };
     let work = point.join("Photos");
-    let is_told =
-        |status: &serde_json::Value| status["not_backed_up"].to_string().contains("saved here while");
+    let is_told = |status: &serde_json::Value| status["not_backed_up"].to_string().contains("saved while");
     write(&work, "Adams/1.jpg", b"a photo");
     cluster.ask("studio", &words!["config", "working.folder", work]).done();
     recorded(&cluster, &work);

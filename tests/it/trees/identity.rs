@@ -111,7 +111,7 @@ fn a_drive_inside_a_folder_that_leaves_with_pending_work_is_asked_for() {
             cluster.start("studio");
         }
         cluster.until("studio", "she is told", |status| {
-            warns(status, "nothing is mounted") && lacks(status, "unplugged before")
+            warns(status, "No drive is connected") && lacks(status, "unplugged before")
         });
     }
 }
@@ -134,13 +134,13 @@ fn work_on_a_drive_that_has_lost_its_name_is_remembered_until_that_drive_is_scan
 
     let drive = Plugged::at(&beside, &first, "ext4");
     write(&beside, "Jobs/Wedding/3.jpg", b"wedding");
-    cluster.until("studio", "she is told", |status| lacks(status, "taken its old path"));
+    cluster.until("studio", "she is told", |status| lacks(status, "now has its old path"));
     drop(drive);
     cluster.kill("studio");
     cluster.start("studio");
     recorded(&cluster, &jobs);
     let status = cluster.status("studio");
-    assert!(status["verdict"] == "at-risk" && lacks(&status, "taken its old path"), "{status:#}");
+    assert!(status["verdict"] == "at-risk" && lacks(&status, "now has its old path"), "{status:#}");
 
     let _drive = Plugged::at(&beside, &first, "ext4");
     cluster.ask("studio", &words!["watch", "add", beside, "--shoot", "First"]).done();

@@ -37,7 +37,7 @@ fn tags_and_links_come_back_and_no_link_is_followed() {
     });
     std::os::unix::fs::symlink(&outside, work.join("Smith/link")).expect("linked");
     let status = cluster
-        .until("studio", "the link is named", |status| warns(status, "What it leads to is not backed up"));
+        .until("studio", "the link is named", |status| warns(status, "and its target is not backed up"));
     assert!(status["verdict"] == "at-risk" && status["not_backed_up"]["files"] == 1, "{status:#}");
     cluster.ask("studio", &words!["watch", "leave-out"]).done();
     cluster.ask("studio", &words!["working", "restore"]).done();
@@ -105,7 +105,7 @@ fn a_freed_job_that_is_left_out_keeps_its_path() {
     fs::create_dir_all(&job).expect("made");
     cluster.ask("studio", &words!["watch", "exclude", job]).done();
     let said = cluster.ask("studio", &words!["working", "restore", "Smith"]);
-    assert!(said.out.contains("you have left its folder out") && tree(&work).is_empty(), "{said:#?}");
+    assert!(said.out.contains("you excluded its folder from") && tree(&work).is_empty(), "{said:#?}");
     cluster.ask("studio", &words!["watch", "exclude", "--remove", job]).done();
     cluster.ask("studio", &words!["working", "restore", "Smith"]).done();
     assert_eq!(tree(&work), all);

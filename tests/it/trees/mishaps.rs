@@ -163,7 +163,7 @@ fn a_restore_after_an_alarm_names_the_files_that_it_cannot_judge() {
     let answer = format!("watch accept {}", work.display());
     cluster.until("studio", "the alarm names its folder", |status| warns(status, &answer));
     let said = cluster.ask("studio", &words!["working", "restore"]);
-    assert!(said.err.contains("whether they are damaged: 'Smith/album.afpub'."), "{said:#?}");
+    assert!(said.err.contains("so it left them alone: 'Smith/album.afpub'."), "{said:#?}");
 }
 
 #[test]

@@ -118,20 +118,20 @@ fn the_overview_says_safe_only_when_it_is() {
     until_it_says(&owner, "/", "No photos yet");
     photos::write(&card, "A.JPG", b"a photo");
     let lights = submit(&owner, "/add/card", &[("folder", card.to_str().unwrap()), ("shoot", "Smith")]);
-    assert!(lights.contains("verified here: yes") && lights.contains("format the card: not yet"), "{lights}");
+    assert!(lights.contains("verified here: yes") && lights.contains("Fully backed up: not yet"), "{lights}");
     for words in
-        ["1 shoot is at risk", "Photos of 1 shoot would be missing", "class=\"button main\" href=\"/places"]
+        ["Your backup is not complete yet", "Photos of 1 shoot would be missing", "Add an off-site copy"]
     {
         until_it_says(&owner, "/", words);
     }
     cluster.join("friend", &["nas"]);
-    until_it_says(&owner, "/", "Any one place can be lost");
+    until_it_says(&owner, "/", "Every shoot is safe");
     let job = between(&lights, "name=\"job\" value=\"", "\"");
     let again = owner.post("/add/again", &[("job", job)]);
-    until_it_says(&owner, again.header("location"), "format the card: yes");
+    until_it_says(&owner, again.header("location"), "Fully backed up: yes");
     cluster.stop("friend");
-    until_it_says(&owner, "/", "No other computer answers");
-    until_it_says(&owner, "/", "friend does not answer");
+    until_it_says(&owner, "/", "No other computer is online");
+    until_it_says(&owner, "/", "friend is offline");
 }
 
 #[test]
@@ -140,10 +140,10 @@ fn the_green_light_goes_out_when_a_file_of_the_card_is_deleted() {
     let (owner, card) = (Http::of(&cluster, "studio"), cluster.place("card"));
     camera::shoot(&card, "A", "Z 9", "2026:11:21 14:30:05");
     let job = owner.post("/add/card", &[("folder", card.to_str().unwrap()), ("shoot", "Smith")]);
-    until_it_says(&owner, job.header("location"), "format the card: yes");
-    until_it_says(&owner, "/", "does not cover the loss of a place");
+    until_it_says(&owner, job.header("location"), "Fully backed up: yes");
+    until_it_says(&owner, "/", "does not protect against losing a whole place");
     cluster.ask("studio", &words!["delete", "Smith", "*.NEF"]).done();
-    assert!(owner.get(job.header("location")).text().contains("format the card: not yet"));
+    assert!(owner.get(job.header("location")).text().contains("Fully backed up: not yet"));
 }
 
 #[test]

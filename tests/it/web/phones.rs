@@ -120,7 +120,7 @@ fn what_cannot_be_stored_waits_and_what_is_damaged_meanwhile_is_asked_for_again(
         );
         assert_eq!(put.status, 201);
     }
-    cluster.until("studio", "it warns", |status| warns(status, "received files cannot be stored"));
+    cluster.until("studio", "it warns", |status| warns(status, "Received files cannot be stored"));
     assert_eq!(cluster.ask("studio", &words!["landing"]).done()["waiting_files"], 2);
 
     cluster.kill("studio");

@@ -27,7 +27,7 @@ fn the_checklist_stays_until_each_step_is_really_done() {
     http.post("/places/drives", &[("folder", cluster.place("second").to_str().unwrap())]);
     fs::write(&key, "a key that only this test knows").unwrap();
     cluster.ask("studio", &words!["notify", "add", "webhook", hook.url("/"), "--secret-file", key]).done();
-    until_overview(&http, "no message has arrived", true);
+    until_overview(&http, "Check that your alerts reach you", true);
     http.post("/settings/alerts/test", &[]);
     http.post("/settings/kit", &[("phrase", "not the words")]);
     until_overview(&http, "3 of 6 done", true);
@@ -35,7 +35,7 @@ fn the_checklist_stays_until_each_step_is_really_done() {
     until_overview(&http, "4 of 6 done", true);
 
     cluster.join("friend", &["nas"]);
-    until_overview(&http, "Yours lacks the present address or keys of friend", true);
+    until_overview(&http, "Your recovery kit is out of date for friend", true);
     cluster.ask("studio", &words!["kit", "--phrase-file", cluster.phrase()]).done();
     until_overview(&http, "Finish setting up", false);
 }
@@ -96,12 +96,14 @@ fn a_vault_takes_a_new_limit_at_once_and_its_address_leads_to_a_recovery() {
     cluster.ask("attic", &recover).done();
     cluster.start("attic");
     let attic = Http::of(&cluster, "attic");
-    until_overview(&attic, "Is the old studio gone for good?", true);
-    attic.post(
-        "/places/plan",
-        &[("computer", between(&attic.get("/").text(), "name=\"computer\" value=\"", "\""))],
+    until_overview(&attic, "Open your recovery", true);
+    let recovery = attic.get("/recover/photos").text();
+    assert_eq!(
+        recovery.matches("gone for good?").count() + recovery.matches("Your recovery plan").count(),
+        1
     );
-    until_overview(&attic, "gone for good?", false);
+    attic.post("/recover/folders", &[]);
+    until_overview(&attic, "Open your recovery", false);
 }
 
 #[test]

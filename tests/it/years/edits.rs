@@ -155,7 +155,7 @@ fn a_gathered_edit_that_cannot_be_read_is_told_of() {
     let gathered = cluster.home("studio").join("gathered");
     tree(&gathered).keys().for_each(|file| fs::write(gathered.join(file), "").expect("damaged"));
     cluster.start("studio");
-    cluster.until("studio", "it is told of", |status| warns(status, "an edit that waited"));
+    cluster.until("studio", "it is told of", |status| warns(status, "A pending edit"));
     until("the file is in as it is", || listed(&cluster) == &editing.before | &hashes(["brighter"]));
 }
 

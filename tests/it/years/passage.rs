@@ -65,7 +65,7 @@ fn waiting_ends_with_the_remedy_where_the_drives_cannot_meet_the_rule() {
     one(&cluster.place("card"), "IMG_1.CR3", 3, 4_000_000);
     let reply =
         cluster.ask("studio", &words!["ingest", cluster.place("card"), "--shoot", "Job", "--wait", "safe"]);
-    assert!(reply.exit(3)["verdict"] == "at-risk" && reply.err.contains("What would help"), "{reply:#?}");
+    assert!(reply.exit(3)["verdict"] == "at-risk" && reply.err.contains("To fix that"), "{reply:#?}");
 }
 
 #[test]

@@ -119,9 +119,7 @@ impl Client {
         let (mut items, mut asked) = (Vec::new(), BTreeSet::new());
         while items.len() <= MAX_OBJECTS && asked.len() < MAX_PAGES {
             if !asked.insert(request.query.clone()) {
-                return Err(BucketError::ProviderBusy {
-                    said: "its list of files repeats endlessly".into(),
-                });
+                return Err(BucketError::ProviderBusy { said: "its list of files repeats endlessly".into() });
             }
             let text = self.call(&request).await?.text;
             let page = blocking(move || xml::parse(&text)).await?;

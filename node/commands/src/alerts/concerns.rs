@@ -168,9 +168,10 @@ impl Picture<'_> {
             },
             Kind::RecordsUnreadable => match warnings::unreadable(&self.status.unreadable) {
                 Some(warning) => (String::new(), sentence(&warning)),
-                None => {
-                    (String::new(), format!("Safelight can read its settings and history again. {}", self.photos()))
-                }
+                None => (
+                    String::new(),
+                    format!("Safelight can read its settings and history again. {}", self.photos()),
+                ),
             },
             Kind::CertificateFailing => match &self.status.certificate_trouble {
                 Some(trouble) => (String::new(), sentence(trouble)),
@@ -183,7 +184,11 @@ impl Picture<'_> {
             Kind::LibraryAtRisk => match self.other_risk() {
                 Some(concern) => (
                     String::new(),
-                    format!("Your library is at risk: {}. To see what to do: {}", concern.summary, Step::Status),
+                    format!(
+                        "Your library is at risk: {}. To see what to do: {}",
+                        concern.summary,
+                        Step::Status
+                    ),
                 ),
                 None => (String::new(), format!("The problem is solved. {}", self.photos())),
             },
@@ -356,7 +361,10 @@ fn of_bucket(bucket: &BucketDoc, due: &Due) -> String {
         (_, Phase::Over, _) => format!("The bucket {name} works again."),
         (.., Some(trouble)) => sentence(&trouble),
         (.., None) => {
-            format!("Some photos in the bucket {name} failed a check. To see the details: {}", Step::CheckBucket)
+            format!(
+                "Some photos in the bucket {name} failed a check. To see the details: {}",
+                Step::CheckBucket
+            )
         }
     }
 }

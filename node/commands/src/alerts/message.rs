@@ -89,9 +89,9 @@ fn title(line: &Line) -> &'static str {
     match (line.event, line.phase == Phase::Over) {
         (Kind::ShootAtRisk, false) => "a shoot is at risk",
         (Kind::ShootAtRisk, true) => "a shoot is no longer at risk",
-        (Kind::DrillFailed, false) => "a rehearsal failed",
+        (Kind::DrillFailed, false) => "a restore test failed",
         (Kind::DrillFailed, true) => "the restore test passed",
-        (Kind::DriveFailing, false) => "a drive fails",
+        (Kind::DriveFailing, false) => "a drive is failing",
         (Kind::DriveFailing, true) => "a drive works again",
         (Kind::DriveFull, false) => "a drive is full",
         (Kind::DriveFull, true) => "a drive has room again",
@@ -138,8 +138,8 @@ mod tests {
             line(Kind::ShootAtRisk, Phase::Lasts, "risk"),
         ];
         let several = Message::new(2, 0, "nas", lines, 7);
-        assert_eq!(several.title, "Safelight: 3 things to know");
-        assert_eq!(several.text, "risk\n\ncard\n\nover\n\nAnd 7 more: `safelight status` lists them.");
+        assert_eq!(several.title, "Safelight: 3 updates on your backup");
+        assert_eq!(several.text, "risk\n\ncard\n\nover\n\nThere are 7 more. To see them: safelight status");
         assert!(several.urgent);
     }
 }

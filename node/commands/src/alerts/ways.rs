@@ -176,7 +176,9 @@ impl How {
             Self::Desktop => Ok(()),
             Self::Mail { to, from, server, user, password, .. } => {
                 for address in [to, from] {
-                    address.parse::<Address>().map_err(|_| notice!("'{}' is not a valid e-mail address", address))?;
+                    address
+                        .parse::<Address>()
+                        .map_err(|_| notice!("'{}' is not a valid e-mail address", address))?;
                 }
                 text("the mail server", server)?;
                 text("the user", user)?;

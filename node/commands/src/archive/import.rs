@@ -27,8 +27,7 @@ use super::survey::{Surveyed, survey};
 use crate::action::Action;
 use crate::app::App;
 
-const UNFINISHED: &str =
-    "its import is not finished. If it was stopped, start it again to continue";
+const UNFINISHED: &str = "its import is not finished. If it was stopped, start it again to continue";
 const NOT_CHOSEN: &str = "in folders that you did not choose";
 
 /// Takes in the folders of past years, each as a shoot, as far as the library lacks their files.

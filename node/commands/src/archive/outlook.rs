@@ -43,7 +43,8 @@ fn room(found: &ArchiveDoc) -> Option<Notice> {
         return Some(notice!("Your drives are not enough to back up all of it. To fix that, {}.", remedy));
     }
     let place = |need: &NeedDoc| {
-        let time = need.days.map(|days| format!(" ({} on this connection)", about(span(days)))).unwrap_or_default();
+        let time =
+            need.days.map(|days| format!(" ({} on this connection)", about(span(days)))).unwrap_or_default();
         format!("{} on {}{time}", bytes(need.bytes), need.node)
     };
     let places: Vec<String> = found.needs.iter().map(place).collect();
@@ -90,14 +91,12 @@ mod tests {
             |found: &ArchiveDoc| Vec::from_iter(outlook(found).into_iter().map(String::from)).join("\n");
         assert_eq!(
             told(&found),
-            "1 shoot to take in, the newest first: 1,000 files, 2.0 TB.\n\
-             1 shoot was taken in before, by the names, sizes and dates of the files.\n\
-             It takes 1.0 TB on studio, 1.0 TB on nas (about 46 days on this line). It is quicker to fill a computer here and \
+            "1 shoot to import, the newest first: 1,000 files, 2.0 TB.\n\
+             1 shoot was imported before, judging by the names, sizes and dates of the files.\n\
+             It takes 1.0 TB on studio, 1.0 TB on nas (about 46 days on this connection). It is quicker to fill a computer here and \
              then take it to its place: safelight join --seeding"
         );
-        found.remedy = Some("add a drive with 4,000 GB of room at another place".into());
-        assert!(
-            told(&found).ends_with("What would help: add a drive with 4,000 GB of room at another place.")
-        );
+        found.remedy = Some("add an off-site copy".into());
+        assert!(told(&found).ends_with("To fix that, add an off-site copy."));
     }
 }

@@ -53,10 +53,7 @@ impl Action for BucketAdd {
     type Document = BucketsDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<BucketsDoc>, Failure> {
-        reporter.progress(Progress {
-            phase: "testing access to the bucket".into(),
-            ..Progress::default()
-        });
+        reporter.progress(Progress { phase: "testing access to the bucket".into(), ..Progress::default() });
         let client = Client::new((*self.access).clone(), Arc::clone(&app.engine.pace))?;
         let probed = probe(&client, app.engine.library_id).await?;
         let address = self.access.address.to_string();
@@ -74,9 +71,9 @@ impl Action for BucketAdd {
         let marker = self.marker(&app.engine, old.clone()).await?;
         match probed.lock {
             Err(error) if marker.terms.lock_ms > 0 => return Err(error.into()),
-            Ok(()) if old.is_none() && marker.terms.lock_ms == 0 => {
-                reporter.notice("This bucket supports locking, which stops a thief from erasing it. You can turn that on.")
-            }
+            Ok(()) if old.is_none() && marker.terms.lock_ms == 0 => reporter.notice(
+                "This bucket supports locking, which stops a thief from erasing it. You can turn that on.",
+            ),
             _ => {}
         }
         probed.advice.into_iter().for_each(|sentence| reporter.notice(sentence));

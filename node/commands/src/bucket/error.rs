@@ -16,9 +16,7 @@ pub enum TendingError {
     SamePlace { site: String },
     #[error("a computer or bucket is called {name} already")]
     NameTaken { name: String },
-    #[error(
-        "this computer needs an invite from a studio to add a bucket"
-    )]
+    #[error("this computer needs an invite from a studio to add a bucket")]
     NeedsInvite,
     #[error("this computer already manages the maximum of {most} buckets")]
     TooManyBuckets { most: usize },
@@ -42,10 +40,9 @@ impl Explain for TendingError {
             Self::BadTerms { .. } => return None,
             Self::SamePlace { .. } => "give the bucket a place of its own, such as cloud".into(),
             Self::NameTaken { .. } => "give this bucket another name".into(),
-            Self::NeedsInvite => notice!(
-                "get an invite code on a studio with `{}`, and enter it here",
-                Step::Invite.there()
-            ),
+            Self::NeedsInvite => {
+                notice!("get an invite code on a studio with `{}`, and enter it here", Step::Invite.there())
+            }
             Self::TooManyBuckets { .. } => "add it on another computer".into(),
             Self::NotTendedHere => notice!("`{}` shows which computer manages it", Step::Buckets),
         })

@@ -31,9 +31,12 @@ const PORT: u16 = 3210;
 pub fn findings(facts: &Facts) -> Vec<Finding> {
     let mut found = Vec::new();
     for name in &facts.names_without_address {
-        let text =
-            format!("The name {} does not resolve to an address, so other computers cannot use it to find this one", plain(name));
-        let next = notice!("correct the name at your DNS provider, or announce another one: {}", Step::Announce);
+        let text = format!(
+            "The name {} does not resolve to an address, so other computers cannot use it to find this one",
+            plain(name)
+        );
+        let next =
+            notice!("correct the name at your DNS provider, or announce another one: {}", Step::Announce);
         found.push(finding("name-without-address", Severity::Problem, text, Some(next)));
     }
     found.extend(facts.missed.iter().map(|(node, reason)| away(node, reason)));

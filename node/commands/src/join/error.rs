@@ -66,8 +66,7 @@ impl Explain for JoinError {
                 Step::CallNode.there()
             ),
             Self::NotComparedYet { .. } => {
-                "run the same command again when somebody is there. The code works until it expires"
-                    .into()
+                "run the same command again when somebody is there. The code works until it expires".into()
             }
         })
     }

@@ -1,7 +1,7 @@
 //! Puts the library's concerns, and its reliance on silent members, into words.
 
 use safelight_common::notice::public;
-use safelight_common::units::{counted, moment, rfc3339};
+use safelight_common::units::{counted, rfc3339};
 use safelight_common::{Notice, Step, Verdict, notice};
 use safelight_core::node::Node;
 use safelight_core::safety::{Assessment, Cause, Concern, Reliance, Severity, Silent};
@@ -58,22 +58,6 @@ pub enum RelianceKind {
     Volume,
     /// The drive with the originals in a folder.
     Folder,
-}
-
-impl RelianceDoc {
-    pub fn sentence(&self) -> String {
-        let name = &self.name;
-        let until = moment(&self.until);
-        match self.kind {
-            RelianceKind::Node => {
-                format!("Your backup relies on {name}. It needs to be online again by {until}.")
-            }
-            RelianceKind::Volume => format!("Your backup relies on {name}. Plug it in by {until}."),
-            RelianceKind::Folder => {
-                format!("Your backup relies on the originals in {name}. Plug that drive in by {until}.")
-            }
-        }
-    }
 }
 
 /// The concerns that lower the verdict, the worst first.
@@ -180,7 +164,11 @@ pub fn remedies(node: &Node, gathered: &Gathered, assessment: &Assessment) -> Ve
                 public(&counted(node.missing_catalogs() as u64, "list of files has", "lists of files have"))
             )),
             Cause::HistoryUnwritable => all.extend(gathered.history_problem.iter().map(|why| {
-                notice!("history-unwritten", "The layout of your folders is not being backed up. The error is: {}", why)
+                notice!(
+                    "history-unwritten",
+                    "The layout of your folders is not being backed up. The error is: {}",
+                    why
+                )
             })),
             Cause::HistoryUnderWay => all.push(notice!(
                 "journal-catching-up",

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use safelight_common::units::{counted, sample};
 use safelight_common::{Notice, Verdict};
 use safelight_engine::home_disk::HomeDoc;
 use safelight_engine::phrase_quiz::PhraseDoc;
@@ -20,6 +19,7 @@ use super::concerns::{ConcernDoc, RelianceDoc};
 use super::elsewhere::OtherBacklogDoc;
 use super::links::LinkDoc;
 use super::nodes::NodeDoc;
+use super::summary::Summary;
 use super::volumes::VolumeDoc;
 
 /// `status`.
@@ -31,6 +31,12 @@ pub struct StatusDoc {
     pub rule: String,
     /// The worst verdict of `concerns`; `safe` when there are none.
     pub verdict: Verdict,
+    /// The headline and the concerns, as people read them. The wording may change with any version.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub summary: Option<Summary>,
+    /// When files were last stored in these shoots: RFC 3339, UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_backup: Option<String>,
     /// Why the verdict is not `safe`, the worst first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub concerns: Vec<ConcernDoc>,
@@ -123,35 +129,6 @@ impl StatusDoc {
         self.not_backed_up.files > 0 || !self.not_backed_up_elsewhere.is_empty()
     }
 
-    /// Names what the owner's patterns leave out, if anything.
-    pub fn exclusions(&self) -> Option<String> {
-        (!self.excluded.is_empty())
-            .then(|| format!("You excluded these from the backup: {}", sample(&self.excluded)))
-    }
-
-    /// Where the rule counts originals, says how many files have none, and names the shoots without any.
-    pub fn without_originals<'a>(shoots: impl Iterator<Item = &'a Arc<ShootDoc>>) -> Option<String> {
-        let (mut files, mut bare) = (0, Vec::new());
-        for shoot in shoots {
-            let Some(without @ 1..) = shoot.files_without_original else { continue };
-            files += without;
-            bare.extend(shoot.name.clone().filter(|_| without == shoot.files));
-        }
-        let mut text = format!(
-            "{} no original in this computer's folders, and so one copy less. That is normal for earlier \
-             versions and culled photos.",
-            counted(files, "file has", "files have")
-        );
-        if !bare.is_empty() {
-            text += &format!(
-                " No originals of {} are on this computer. Keep any cards that you still have until you have put \
-                 the files back into a folder.",
-                sample(&bare)
-            );
-        }
-        (files > 0).then_some(text)
-    }
-
     /// The bucket that `node` stands for, if it is no computer.
     pub fn bucket_of(&self, node: &NodeDoc) -> Option<&BucketDoc> {
         self.buckets.iter().find(|bucket| bucket.node == node.id)
@@ -173,6 +150,9 @@ pub struct SilentDoc {
     pub since: Option<String>,
     /// It has answered this computer at some time.
     pub answered_ever: bool,
+    /// When it stops counting as a backup, or when it stopped: RFC 3339, UTC. Left out if it holds no backup.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub counts_until: Option<String>,
 }
 
 /// What does not answer.

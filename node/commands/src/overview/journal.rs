@@ -10,7 +10,11 @@ const MAX_CONFLICTS: usize = 5;
 
 pub fn warnings(library: &Library, setup_problem: Option<Notice>) -> Vec<Notice> {
     let unwritten = setup_problem.map(|why| {
-        notice!("setup-unwritten", "The latest change to this computer's settings is not backed up yet. The reason is: {}", why)
+        notice!(
+            "setup-unwritten",
+            "The latest change to this computer's settings is not backed up yet. The reason is: {}",
+            why
+        )
     });
     library.conflicts(MAX_CONFLICTS).iter().filter_map(conflict).chain(unwritten).collect()
 }

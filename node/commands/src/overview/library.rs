@@ -150,6 +150,8 @@ pub fn status(
         library: node.manifest().library().to_string(),
         rule: node.manifest().rule(None).to_string(),
         verdict,
+        summary: None,
+        last_backup: chosen.iter().map(|row| row.standing.newest.millis()).max().map(units::rfc3339),
         concerns: concerns::documents(&assessment),
         relies_on: concerns::reliance(node, local, &gathered, &assessment),
         has_unknown_cargo: causes().any(|cause| matches!(cause, Cause::UnknownWorkOnCarrier(_))),

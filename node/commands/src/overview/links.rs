@@ -66,11 +66,16 @@ pub fn reason(sparse: &Sparse) -> String {
         Packing::Due => format!("{dead} of deleted files are being erased"),
         Packing::By(_) => format!("another studio erases {dead} of deleted files"),
         Packing::Spreading(_) => {
-            "the remaining files are being stored again, and the old copy is erased once the new one is safe".into()
+            "the remaining files are being stored again, and the old copy is erased once the new one is safe"
+                .into()
         }
-        Packing::Quarantine(left) => format!("it is erased after {}", units::about(Duration::from_millis(left))),
+        Packing::Quarantine(left) => {
+            format!("it is erased after {}", units::about(Duration::from_millis(left)))
+        }
         Packing::Repair => "it is erased once the shoot is safe".into(),
-        Packing::Brake => "it will be erased in the next few days, because a lot is being erased already".into(),
+        Packing::Brake => {
+            "it will be erased in the next few days, because a lot is being erased already".into()
+        }
         Packing::Room => "it will be erased once a studio has some free space".into(),
         Packing::Hours => "it will be erased during the hours for copying".into(),
         Packing::Silence => "it will be erased once this computer has reached the others".into(),

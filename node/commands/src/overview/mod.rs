@@ -23,6 +23,7 @@ pub mod parcels;
 pub mod questions;
 mod shoot;
 mod silence;
+pub mod summary;
 mod transfers;
 pub(crate) mod versions;
 pub mod volumes;

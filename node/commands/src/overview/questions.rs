@@ -121,8 +121,7 @@ fn replacement_question(
         format!("Until you answer, {old} does not count as a backup.")
     };
     let new = node.drive_name(&replacement.added);
-    let text =
-        format!("You added {new} while {old} was offline. {meanwhile} Does the new one replace it?");
+    let text = format!("You added {new} while {old} was offline. {meanwhile} Does the new one replace it?");
     Some(ReplacementQuestion { text, silent, computer })
 }
 
@@ -252,7 +251,14 @@ fn ask_about_place(node: &Node, question: &PlaceQuestion) -> Notice {
         Step::NotMovedYet { node: argument(node, &question.newer.id) },
         Step::OnVpn { node: visitor() },
     );
-    notice!("same-network", "{}{}", public(&question.text), terminal(&answers, "")).offering(travels)
+    notice!(
+        "same-network",
+        "Safelight needs to know where {} is used. {}{}",
+        public(&question.visitor.name),
+        public(&question.text),
+        terminal(&answers, "")
+    )
+    .offering(travels)
 }
 
 fn ask_about_replacement(question: &ReplacementQuestion) -> Notice {
@@ -261,5 +267,11 @@ fn ask_about_replacement(question: &ReplacementQuestion) -> Notice {
         question.computer.map_or(Step::LostVolume { id: id() }, |node| Step::LostNode { node: node.short() });
     let keep = Step::KeepVolume { id: id() };
     let answers = format!(" If so: {give_up}. If the old one will be back: {keep}");
-    notice!("maybe-replaced", "{}{}", public(&question.text), terminal(&answers, "")).offering(keep)
+    notice!(
+        "maybe-replaced",
+        "Safelight needs to know whether your new drive replaces an old one. {}{}",
+        public(&question.text),
+        terminal(&answers, "")
+    )
+    .offering(keep)
 }

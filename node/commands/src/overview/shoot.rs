@@ -25,7 +25,7 @@ pub fn document(
     let concern = assessed.concern().map(|concern| (concern.cause, concern.severity));
     let (reason, remedy): (String, Option<Notice>) = match concern {
         Some((Cause::Originals(fault), severity)) => {
-            let explained = folders.explain(fault, names, &row.ids, name.as_deref(), &row.rule);
+            let explained = folders.explain(fault, names, &row.ids, name.as_deref());
             (explained.reason, (severity >= Severity::AtRisk).then_some(explained.remedy))
         }
         Some((Cause::CannotWrite, _)) => (

@@ -3,6 +3,7 @@
 use safelight_common::units::rfc3339;
 use safelight_core::node::{Condition, Node};
 use safelight_drive::volumes::State;
+use safelight_proto::id::VolumeId;
 use safelight_proto::record::Leaver;
 use safelight_proto::vocabulary::Site;
 
@@ -26,6 +27,10 @@ pub fn silent(node: &Node, local: &Local) -> Vec<SilentDoc> {
         site: site(manifest.stands_at(&id)),
         since: node.last_answer(&id).map(rfc3339),
         answered_ever: node.has_answered(&id),
+        counts_until: deadline(
+            node,
+            manifest.each_volume().filter(|(host, _)| *host == id).map(|(_, info)| info.volume),
+        ),
     });
     let drives = manifest.volumes().into_iter().filter(|(id, (host, info))| {
         let missing = match local.volumes.get(id).filter(|_| *host == node.id()) {
@@ -41,8 +46,15 @@ pub fn silent(node: &Node, local: &Local) -> Vec<SilentDoc> {
         site: site(manifest.site_of(info, &host)),
         since: node.missed_since(&id).map(rfc3339),
         answered_ever: true,
+        counts_until: deadline(node, [id].into_iter()),
     });
     computers.chain(drives).collect()
+}
+
+/// The time at which the first of these volumes stops counting as a backup.
+fn deadline(node: &Node, volumes: impl Iterator<Item = VolumeId>) -> Option<String> {
+    let staying = volumes.filter(|volume| !node.is_leaving(volume));
+    staying.map(|volume| node.counts_until(&volume)).min().filter(|ms| *ms != u64::MAX).map(rfc3339)
 }
 
 /// What was known when the last other computer answered; nothing while one does.

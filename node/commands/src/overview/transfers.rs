@@ -184,7 +184,11 @@ fn next_step(node: &Node, info: &VolumeInfo) -> Option<Notice> {
                 "{} is ready with {}{}. Eject it with `{}`, take it along, and {}",
                 drive,
                 size,
-                public(&if wants_more { ", which is only a part, because the rest does not fit" } else { "" }),
+                public(&if wants_more {
+                    ", which is only a part, because the rest does not fit"
+                } else {
+                    ""
+                }),
                 Step::EjectCarrier { id },
                 there
             )

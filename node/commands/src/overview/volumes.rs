@@ -1,13 +1,14 @@
 //! The drives of the library, as `status` and `volumes` show them.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use safelight_common::units::{rfc3339, short};
 use safelight_common::{Notice, notice, wall_millis};
 use safelight_core::node::Node;
 use safelight_drive::volumes::State;
-use safelight_library::remedy::explain_fault;
+use safelight_library::remedy::{drive_label, explain_fault};
 use safelight_platform::fs::access::user;
 use safelight_proto::id::VolumeId;
 use safelight_proto::record::VolumeFault;
@@ -193,11 +194,17 @@ pub(super) fn drive_problem(node: &Node, local: &Local, id: &VolumeId) -> Option
     Some(detail.iter().fold(text, Notice::then))
 }
 
-/// What its owner knows a drive by: its computer and kind, and on this computer its folder.
+/// The name that its owner knows a drive by: its label, or else its computer and type, and on this computer its folder.
 pub(crate) fn drive_name(node: &Node, local: &Local, id: &VolumeId) -> String {
     match (node.manifest().volume(id), local.volumes.get(id)) {
         (Some((host, info)), Some((path, _))) if host == node.id() => {
-            format!("{}'s {} drive ({})", node.name_of(&host), info.media, path.display())
+            let label = drive_label(path).filter(|label| {
+                let has_it = |(other, _): &&(PathBuf, State)| drive_label(other).as_ref() == Some(label);
+                local.volumes.values().filter(has_it).count() == 1
+            });
+            label.unwrap_or_else(|| {
+                format!("{}'s {} drive ({})", node.name_of(&host), info.media, path.display())
+            })
         }
         _ => node.drive_name(id),
     }

@@ -132,7 +132,12 @@ pub fn aged(volumes: &[VolumeDoc]) -> Option<Notice> {
         [one] => format!("{} at {} is {age} old", one.name, one.site),
         several => format!("{} drives are due for replacement, and the oldest is {age} old", several.len()),
     };
-    Some(notice!("drive-old", "{}. Old drives fail more often, so plan its replacement: {}", public(&which), Step::Volumes))
+    Some(notice!(
+        "drive-old",
+        "{}. Old drives fail more often, so plan its replacement: {}",
+        public(&which),
+        Step::Volumes
+    ))
 }
 
 /// Volumes that count and that nobody has read through for long. Buckets are only sampled.
@@ -256,8 +261,12 @@ pub fn full(node: &Node, local: &Local, volumes: &[VolumeDoc], verdict: Verdict)
         .filter(|drive| verdict >= Verdict::AtRisk && drive.state == VolumeState::Full)
         .filter(|drive| drive.bucket.is_none() && drive.problem.is_none() && !named.contains(&drive.id))
         .map(|drive| {
-            notice!("drive-full", "{} is full. Free some space on that drive, or add another", public(&drive.name))
-                .offering(Step::Volumes)
+            notice!(
+                "drive-full",
+                "{} is full. Free some space on that drive, or add another",
+                public(&drive.name)
+            )
+            .offering(Step::Volumes)
         });
     turned_away.into_iter().filter_map(sentence).chain(passed_over).collect()
 }

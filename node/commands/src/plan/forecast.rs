@@ -119,7 +119,7 @@ fn shoot_documents(
         let (reason, remedy) = match fault_after {
             _ if after.verdict != place::Verdict::Safe => (Some(after.reason), None),
             Some(fault) => {
-                let explained = folders.explain(fault, names, &shoot.ids, shoot.name.as_deref(), &shoot.rule);
+                let explained = folders.explain(fault, names, &shoot.ids, shoot.name.as_deref());
                 (Some(explained.reason), Some(explained.remedy))
             }
             None => (None, None),
@@ -177,7 +177,8 @@ fn helps(topology: &Topology, rule: &Rule, rolls: BTreeMap<RollId, RollView>) ->
     let (rolls, rates): (Vec<RollView>, _) = (rolls.into_values().collect(), LossRates::default());
     let standing = evaluate(topology, rule, &rolls);
     if !standing.readable {
-        return "turn on your computers and plug in all drives, because the missing photos are on them".into();
+        return "turn on your computers and plug in all drives, because the missing photos are on them"
+            .into();
     }
     if can_meet(topology, rule, &rates, &rolls, &standing) {
         return match topology.volumes().iter().any(|view| view.role == Role::Studio) {

@@ -90,10 +90,8 @@ impl FromBucket {
         }
         let found = match records::read(&client, &listed, library, &phrase.reading_key(), reporter).await {
             Err(BucketError::NoLibrary) if ignored.is_some() && last_node.is_some() => {
-                return Err(Failure::new(
-                    "the bucket has your library, but nothing from before that time",
-                )
-                .next("choose a later time"));
+                return Err(Failure::new("the bucket has your library, but nothing from before that time")
+                    .next("choose a later time"));
             }
             found => found?,
         };

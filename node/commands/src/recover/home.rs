@@ -26,8 +26,7 @@ impl NewHome {
         reporter: &Reporter,
     ) -> Result<Self, Failure> {
         if let Ok(home) = Home::open(dir) {
-            let next =
-                notice!("stop it first, unless `{}` says that the recovery is running", Step::Status);
+            let next = notice!("stop it first, unless `{}` says that the recovery is running", Step::Status);
             let (lock, database) =
                 (home.lock().map_err(|error| Failure::from(error).next(next))?, home.database());
             let recovered = blocking(move || {

@@ -67,6 +67,8 @@ pub struct FolderDoc {
     pub files: u64,
     pub bytes: u64,
     pub missing_files: u64,
+    #[serde(default)]
+    pub missing_bytes: u64,
     pub state: FolderState,
     /// The free space that its drive lacks.
     pub lacking_bytes: u64,
@@ -218,6 +220,7 @@ impl FolderDoc {
             files: folder.files,
             bytes: folder.bytes,
             missing_files: folder.missing_files,
+            missing_bytes: folder.missing_bytes,
             state,
             lacking_bytes: if let Fit::Lacks(lacking) = fit { lacking } else { 0 },
         }
@@ -227,6 +230,9 @@ impl FolderDoc {
     pub fn describe(&self) -> String {
         let size = format!("{}, {}", counted(self.files, "file", "files"), bytes(self.bytes));
         match self.state {
+            FolderState::Planned if (1..self.files).contains(&self.missing_files) => {
+                format!("{size}. {} not back yet.", counted(self.missing_files, "file is", "files are"))
+            }
             FolderState::Planned => format!("{size}."),
             FolderState::Restoring => format!("{size}. It is being restored."),
             FolderState::Back if self.files == 0 => {
@@ -326,7 +332,7 @@ fn obstacles(app: &App, survey: &Survey, status: &StatusDoc, lacks_shards: bool)
             Some(remedy) if is_a_drive_missing || !survey.plan.waits_for.is_empty() => remedy,
             _ => notice!(
                 "If a backup drive has survived, add it. Otherwise import those photos again from their cards. \
-                 Keep all drives: the rescue of photos from drives also reads damaged data."
+                 Keep all drives, because their damaged data may still be rescued."
             ),
         };
         all.push(notice!(

@@ -49,7 +49,7 @@ impl Worker for RecoveryWorker {
         let app = &self.0;
         if !is_needed(app).await? {
             app.engine.volumes.open().iter().for_each(|volume| volume.set_aside(0));
-            app.recovery.lock().steps.clear();
+            app.recovery.lock().set_steps(Vec::new());
             return Ok(Next::OnChange);
         }
         // Room is reserved at once, since repair does not wait for other members.
@@ -150,7 +150,7 @@ pub(super) async fn carry_out(app: &Arc<App>) -> Result<(), Failure> {
         let forget = move |stored: &mut Option<Answers>| drop(stored.take_if(|stored| *stored == done));
         with_store(&app.engine, |store| Answers::change(store, forget)).await?;
     }
-    app.recovery.lock().steps = steps;
+    app.recovery.lock().set_steps(steps);
     Ok(())
 }
 

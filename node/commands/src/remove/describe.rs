@@ -230,7 +230,10 @@ fn plainly(role: Role, holds: &str) -> (Vec<Notice>, Vec<Notice>) {
         "rejoin your library, because its key is blocked for good".into(),
     ];
     if role == Role::Studio {
-        cannot.push("take over the library or invite other computers, because it does not have the recovery phrase".into());
+        cannot.push(
+            "take over the library or invite other computers, because it does not have the recovery phrase"
+                .into(),
+        );
     }
     (can, cannot)
 }

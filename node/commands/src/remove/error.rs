@@ -9,7 +9,9 @@ use serde::Serialize;
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum RemoveError {
-    #[error("{node} can read photos or invite computers, so removing it needs the recovery phrase; nothing was changed")]
+    #[error(
+        "{node} can read photos or invite computers, so removing it needs the recovery phrase; nothing was changed"
+    )]
     NeedsPhrase { node: String, command: Notice },
     #[error("this computer may not remove others without the recovery phrase; nothing was changed")]
     MayNot { command: Notice },

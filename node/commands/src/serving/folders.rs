@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use safelight_common::{Failure, Notice, blocking};
 use safelight_folders::tree::{Tree, ancestors, files, last_name, package, path_of};
@@ -19,7 +20,7 @@ use crate::archive::{NeedDoc, needs};
 use crate::overview::links::Speeds;
 use crate::takeover::TakeoverDoc;
 use crate::takeover::folders::FormerFolder;
-use crate::takeover::survey::Answers;
+use crate::takeover::survey::{ASSUMED_BYTES_PER_SECOND, Answers};
 use crate::watch::folder_named;
 use crate::withdrawn::change_document;
 
@@ -93,6 +94,33 @@ pub async fn may_need_recovery(app: &App) -> Result<bool, Failure> {
         || Answers::confirmed(store).is_some()
         || crate::recover::is_recent(store)
         || (has_lost_studio.await? && !app.recovery.lock().steps.is_empty()))
+}
+
+/// How far the restore of the old computer's folders has come.
+pub struct RecoveryProgress {
+    /// The owner has confirmed a plan that is not finished.
+    pub is_confirmed: bool,
+    pub bytes_left: u64,
+    pub time_left: Duration,
+    /// Set while no data is moving, with the reason.
+    pub note: Option<String>,
+    pub notices: Vec<Notice>,
+}
+
+/// `missing_bytes` is what the running restores lack according to their records, which change only after each job.
+pub fn recovery_progress(app: &App, missing_bytes: u64) -> RecoveryProgress {
+    let is_confirmed = Answers::confirmed(&app.engine.store).is_some();
+    let mut state = app.recovery.lock();
+    let progress = state.progress();
+    let bytes_left = missing_bytes.saturating_sub(progress.bytes_done);
+    let measured = (missing_bytes > 0).then(|| state.bytes_per_second(bytes_left, Instant::now())).flatten();
+    RecoveryProgress {
+        is_confirmed,
+        bytes_left,
+        time_left: Duration::from_secs(bytes_left / measured.unwrap_or(ASSUMED_BYTES_PER_SECOND)),
+        note: progress.note,
+        notices: state.notices.iter().cloned().collect(),
+    }
 }
 
 /// A file or a job that lies in a folder, or once did.

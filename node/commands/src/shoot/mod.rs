@@ -40,8 +40,7 @@ use crate::trash::choose::{Chosen, pieces_of_deleted};
 use crate::{landing, links};
 
 /// What people are told of a move that is pending.
-const IN_BOTH: &str =
-    "They also appear in the old shoot until your other places have stored the change. That happens automatically.";
+const IN_BOTH: &str = "They also appear in the old shoot until your other places have stored the change. That happens automatically.";
 
 /// Between two looks whether a move can be finished.
 const ROUND: Duration = Duration::from_millis(250);

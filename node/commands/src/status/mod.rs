@@ -23,8 +23,10 @@ use crate::overview::library::{self, Extras};
 use crate::overview::local::local_state;
 pub use crate::overview::moves::MAY_WIPE;
 use crate::overview::moves::Moves;
+use crate::overview::summary::{Circumstances, Summary};
 use crate::overview::volumes::VolumeState;
 use crate::overview::{buckets, forgotten, journal, warnings};
+use crate::takeover::folders::FormerFolder;
 use crate::takeover::survey::Answers;
 use crate::takeover::{guests, returned};
 use crate::working::resume;
@@ -59,13 +61,25 @@ pub async fn snapshot(app: &Arc<App>, shoots: Shoots) -> Result<StatusDoc, Failu
     let gathered = gather(app).await?;
     catalogs::measure_deleted(&app.engine).await?;
     let local = local_state(&app.engine);
+    let circumstances = (!matches!(shoots, Shoots::None)).then(|| circumstances(app, &shoots));
     let shared = Arc::clone(app);
-    app.engine
-        .core
-        .ask(move |node| {
-            library::status(node, &shared.library, &mut shared.board.lock(), &local, gathered, extras, shoots)
-        })
-        .await?
+    let asked = app.engine.core.ask(move |node| {
+        library::status(node, &shared.library, &mut shared.board.lock(), &local, gathered, extras, shoots)
+    });
+    let mut document = asked.await??;
+    document.summary = circumstances.map(|circumstances| Summary::of(&document, &circumstances));
+    Ok(document)
+}
+
+fn circumstances(app: &App, shoots: &Shoots) -> Circumstances {
+    let store = &app.engine.store;
+    let has_steps = app.recovery.lock().has_steps;
+    Circumstances {
+        is_one_shoot: matches!(shoots, Shoots::Named(..)),
+        former_studios: recover::former::former_studios(&app.engine),
+        may_lack_folders: !has_steps && recover::is_recent(store) && !FormerFolder::all(store).is_empty(),
+        ..Circumstances::now()
+    }
 }
 
 /// The library's verdict alone.

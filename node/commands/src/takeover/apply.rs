@@ -200,7 +200,9 @@ async fn pages(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Resu
         set_unless_set(library, key, parts.text(key)).await?;
     }
     done.taken.extend(taken.contains(&web::GATEWAY).then(|| "the gateway for clients".to_owned()));
-    done.taken.extend(taken.iter().any(|key| *key != web::GATEWAY).then(|| "access from other devices. Give this computer the name or address that the old one had".to_owned()));
+    done.taken.extend(taken.iter().any(|key| *key != web::GATEWAY).then(|| {
+        "access from other devices. Give this computer the name or address that the old one had".to_owned()
+    }));
     Ok(())
 }
 

@@ -152,6 +152,8 @@ fn volume_json() -> Value {
 #[test]
 fn status() {
     let document = StatusDoc {
+        summary: None,
+        last_backup: None,
         concerns: vec![],
         relies_on: vec![],
         notices_given: vec![],
@@ -212,6 +214,7 @@ fn status() {
             site: "friend".into(),
             since: None,
             answered_ever: true,
+            counts_until: None,
         }],
         last_answer: Some(LastAnswerDoc { at: None, safe: 3 }),
         phrase: Some(PhraseDoc { checked: None, due: true }),

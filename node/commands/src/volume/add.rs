@@ -107,7 +107,9 @@ async fn check_predecessor(engine: &Engine, path: &Path, reporter: &Reporter) ->
     if is_unmounted.await {
         return Err(VolumeError::NotPluggedIn { path: path.display().to_string() }.into());
     }
-    reporter.notice("The drive that used this folder before is not there, so this is added as a new, empty drive.");
+    reporter.notice(
+        "The drive that used this folder before is not there, so this is added as a new, empty drive.",
+    );
     Ok(())
 }
 

@@ -166,35 +166,38 @@ pub(super) fn plan_all(
 fn reason(topology: &Topology, rule: &Rule, standing: &Standing, verdict: Verdict, shoot: &str) -> String {
     if verdict == Verdict::Lost {
         return format!(
-            "{} of {shoot} {} lost: too little of it is on any known drive.",
+            "{} of {shoot} {} lost, because no known drives have enough of the backup.",
             files(standing.files_lost),
             are(standing.files_lost.most)
         );
     }
     if verdict == Verdict::Safe {
         return format!(
-            "{} of {shoot} meet {rule}: {}.",
+            "{} of {shoot} {}.",
             files(Files { most: standing.files, exact: true }),
             what_may_be_lost(rule)
         );
     }
-    let on_the_way = if verdict == Verdict::CatchingUp { " Until it is copied: " } else { "" };
+    let on_the_way = if verdict == Verdict::CatchingUp { "The backup is not finished. " } else { "" };
     let sentence = match &standing.culprit {
         Some((FatalLoss::Unreadable, hit)) => {
-            let unreadable = "cannot be read now: too little is on drives that answer.";
+            let unreadable = "cannot be read now, because too many drives are offline.";
             format!("{} of {shoot} {unreadable}", files(*hit))
         }
         Some((culprit, Files { most: 0, .. })) => {
-            format!("Lose {} and a part of {shoot} is gone.", lost(topology, culprit))
+            format!("If you lost {}, part of {shoot} would be gone.", lost(topology, culprit))
         }
         Some((culprit, hit)) => {
-            format!("Lose {} and {} of {shoot} {} gone.", lost(topology, culprit), files(*hit), are(hit.most))
+            format!("If you lost {}, {} of {shoot} would be gone.", lost(topology, culprit), files(*hit))
         }
         None => match standing.full_copies {
             Some(there) if standing.lacking.is_empty() => {
-                format!("{shoot} has {there} full copies; {rule} asks for {}, far enough apart.", rule.copies)
+                format!(
+                    "{shoot} has {there} full copies, and needs {} on separate drives and places.",
+                    rule.copies
+                )
             }
-            _ => format!("It is not proven that {shoot} meets {rule}."),
+            _ => format!("Safelight cannot confirm that {shoot} has enough backups."),
         },
     };
     format!("{on_the_way}{sentence}").trim_start().to_owned()
@@ -209,8 +212,8 @@ fn what_may_be_lost(rule: &Rule) -> String {
     }
     match rule.media {
         0 | 1 => {}
-        2 => losses.push("any kind of drive".to_owned()),
-        media => losses.push(format!("any {} kinds of drive", media.saturating_sub(1))),
+        2 => losses.push("any type of storage".to_owned()),
+        media => losses.push(format!("any {} types of storage", media.saturating_sub(1))),
     }
     match rule.offsite {
         0 => {}
@@ -218,9 +221,9 @@ fn what_may_be_lost(rule: &Rule) -> String {
         sites => losses.push(format!("any {sites} places")),
     }
     if losses.is_empty() {
-        "they can be read".to_owned()
+        "can be read".to_owned()
     } else {
-        format!("lose {} and all come back", losses.join(" or "))
+        format!("would survive the loss of {}", losses.join(" or "))
     }
 }
 

@@ -40,9 +40,7 @@ pub enum PhraseError {
         close: Option<&'static str>,
     },
     /// All words are on the list, and together they are no phrase.
-    #[error(
-        "the recovery phrase fails its checksum, so a word is wrong or two words are swapped"
-    )]
+    #[error("the recovery phrase fails its checksum, so a word is wrong or two words are swapped")]
     Checksum,
 }
 

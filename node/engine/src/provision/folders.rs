@@ -164,7 +164,7 @@ fn check_marker(path: &Path, own: &Reusable) -> Result<(), Failure> {
     };
     match is_own {
         true if is_used() => {
-            return Err(refused(format!("Safelight uses {shown} on this computer"))
+            return Err(refused(format!("Safelight already uses {shown} on this computer"))
                 .next("stop it first, or choose another folder"));
         }
         true => return Ok(()),
@@ -302,7 +302,7 @@ mod tests {
         ] {
             let refused = lab.check(volumes, &[]).expect_err(said);
             assert!(
-                refused.contains(said) && refused.ends_with("nothing was made"),
+                refused.contains(said) && refused.ends_with("nothing was created"),
                 "{volumes:?}: {refused}"
             );
         }
@@ -330,7 +330,7 @@ mod tests {
         FsVolume::create(&lab.place("begun"), spec).await.expect("made").shutdown().await;
         assert_eq!(lab.check(&["begun"], &[library]), Ok(()));
         assert!(
-            lab.check(&["begun"], &[]).expect_err("a stranger's").contains("belongs to a library already")
+            lab.check(&["begun"], &[]).expect_err("a stranger's").contains("already belongs to a library")
         );
         let lock = File::open(lab.place("begun/safelight/lock")).expect("there");
         lock.try_lock().expect("free");
@@ -340,7 +340,7 @@ mod tests {
         assert!(
             lab.check(&["begun"], &[library])
                 .expect_err("not empty")
-                .contains("belongs to a library already")
+                .contains("already belongs to a library")
         );
     }
 }

@@ -28,9 +28,9 @@ pub fn limit(value: &str) -> Result<Option<u64>, String> {
         NONE => Ok(Some(u64::MAX)),
         size => match parse_size(size) {
             Ok(bytes) => Ok(Some(bytes)),
-            Err(_) => {
-                Err(format!("'{value}' is not a valid size. Write bytes such as 300GB, or {QUARTER}, or {NONE}"))
-            }
+            Err(_) => Err(format!(
+                "'{value}' is not a valid size. Write bytes such as 300GB, or {QUARTER}, or {NONE}"
+            )),
         },
     }
 }

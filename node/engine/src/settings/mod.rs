@@ -176,7 +176,9 @@ pub fn parse_rate(value: &str) -> Result<Option<u64>, String> {
     match value {
         NONE => Ok(None),
         size => match parse_size(size.trim_end_matches("/s")) {
-            Ok(0) | Err(_) => Err(format!("'{value}' is not a speed. Write bytes a second, such as 5MB, or none")),
+            Ok(0) | Err(_) => {
+                Err(format!("'{value}' is not a speed. Write bytes a second, such as 5MB, or none"))
+            }
             Ok(bytes) => Ok(Some(bytes)),
         },
     }

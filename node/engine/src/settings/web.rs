@@ -138,9 +138,8 @@ fn parsed<T: FromStr>(store: &Store, key: &str) -> Option<T> {
 pub fn room(value: &str) -> Result<u64, String> {
     match value {
         OFF => Ok(0),
-        size => {
-            parse_size(size).map_err(|_| format!("'{value}' is not a valid size. Write one such as 20GB, or {OFF}"))
-        }
+        size => parse_size(size)
+            .map_err(|_| format!("'{value}' is not a valid size. Write one such as 20GB, or {OFF}")),
     }
 }
 

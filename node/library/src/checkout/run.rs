@@ -134,8 +134,12 @@ impl Run {
             let all = custody(engine, contents.clone(), is_readable).await?.into_iter();
             all.filter(|(_, custody)| *custody == Custody::Kept).map(|(hash, _)| hash).collect()
         } else {
-            let mut work =
-                Self::work(&self.of, Target::Nowhere, "verifying the backup before files are removed", &contents);
+            let mut work = Self::work(
+                &self.of,
+                Target::Nowhere,
+                "verifying the backup before files are removed",
+                &contents,
+            );
             rebuildable(engine, &mut work, contents.clone()).await?
         };
         self.given.extend(contents.iter().map(|content| (content.hash, kept.contains(&content.hash))));

@@ -131,7 +131,9 @@ impl<'a> FolderWriter<'a> {
         if self.staging.is_some_and(is_verified) || hash_on_drive(path)? == file.hash {
             Ok(())
         } else {
-            Err(io::Error::other("it reads back differently than it was written, so that drive may be failing"))
+            Err(io::Error::other(
+                "it reads back differently than it was written, so that drive may be failing",
+            ))
         }
     }
 

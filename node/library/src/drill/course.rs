@@ -165,7 +165,8 @@ impl<'a> DrillRun<'a> {
             let Some(roll) = shoot.rolls.iter().find(|roll| roll.roll == *id) else { continue };
             let proven = self.work.prove_catalog(roll, shoot.hidden.get(id), catalog).await?;
             if let Err(why) = proven {
-                let error = notice!("a list of files ({}) could not be restored: {}", public(&id.short()), why);
+                let error =
+                    notice!("a list of files ({}) could not be restored: {}", public(&id.short()), why);
                 self.failed.push(DrillFailureDoc { error, ..DrillFailureDoc::default() });
             }
         }

@@ -48,7 +48,8 @@ impl Explain for IngestError {
             Self::WaitInterrupted => Step::Status.into(),
             Self::NoDriveLeft { .. } => Step::Volumes.into(),
             Self::DrivesRetired => {
-                "keep the card. Add a drive, or import it on another computer if this one is being retired".into()
+                "keep the card. Add a drive, or import it on another computer if this one is being retired"
+                    .into()
             }
             Self::DrivesAway => "keep the card, plug your backup drive in, and try again".into(),
             Self::NotAMember => "keep the card, and import it on another computer".into(),

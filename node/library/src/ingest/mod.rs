@@ -52,7 +52,7 @@ mod outcome;
 pub(crate) mod pieces;
 pub(crate) mod place;
 pub mod preview;
-mod protect;
+pub mod protect;
 mod reading;
 mod receipts;
 mod rest_of_card;

@@ -150,7 +150,7 @@ mod tests {
         assert_eq!(tally.sources[0].files, 2);
         assert_eq!(problems[0], None);
         assert_eq!(problems[1], Some("2 files were not taken in"));
-        assert!(problems[2].is_some_and(|why| why.contains("no file in it")), "{problems:?}");
+        assert!(problems[2].is_some_and(|why| why.contains("no files")), "{problems:?}");
         assert_eq!((problems[3], problems[5]), (Some("gone"), Some("gone")));
         assert!(problems[4].is_some_and(|why| why.contains("own data")), "{problems:?}");
         let failed: Vec<_> = tally.failed.iter().map(|file| file.path.as_str()).collect();

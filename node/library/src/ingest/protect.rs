@@ -25,6 +25,9 @@ use crate::shoots::strictest;
 use crate::timetable::Timetable;
 use crate::{ingest, moments};
 
+/// The code of the notices that explain why a card is not safe yet. A later verdict makes them obsolete.
+pub const NOT_SAFE_YET: &str = "card-not-safe-yet";
+
 /// The verdict is asked for this often.
 const ROUND: Duration = Duration::from_millis(500);
 
@@ -160,17 +163,20 @@ async fn wait_for(
             || (verdict == Verdict::AtRisk && is_moving)
             || hopeless_since.is_some_and(|since| since.elapsed() < timeout);
         if wait == Wait::Stored || !may_change {
+            let report = |why: Notice| {
+                reporter.notice(if why.code().is_empty() { why.coded(NOT_SAFE_YET) } else { why })
+            };
             if judged.missing() > 0 {
                 let files = counted(judged.missing(), "of these files was", "of these files were");
                 let how = if engine.has_reading_key() { "deleted" } else { "moved or deleted" };
-                reporter.notice(format!("{files} {how} meanwhile: keep the card."));
+                report(format!("{files} {how} meanwhile: keep the card.").into());
             }
-            judged.notices().into_iter().for_each(|why| reporter.notice(why));
+            judged.notices().into_iter().for_each(report);
             if let Some(absent) = waits_for(&now.absent).filter(|_| !verdict.is_safe()) {
-                reporter.notice(format!("The shoot is not safe yet: it {absent}."));
+                report(format!("The shoot is not safe yet: it {absent}.").into());
             }
             if now.unaccepted > 0 && !verdict.is_safe() {
-                reporter.notice(waits_for_a_studio(now.unaccepted, engine.has_reading_key()));
+                report(waits_for_a_studio(now.unaccepted, engine.has_reading_key()));
             }
             if wait == Wait::Safe
                 && verdict == Verdict::AtRisk
@@ -179,10 +185,7 @@ async fn wait_for(
             {
                 let (rolls, asked) = (judged.rolls.clone(), Arc::clone(engine));
                 if let Some(remedy) = engine.core.ask(move |node| remedy(node, &asked, &rolls)).await? {
-                    reporter.notice(notice!(
-                        "These photos cannot be fully backed up yet. To fix that, {}",
-                        remedy
-                    ));
+                    report(notice!("These photos cannot be fully backed up yet. To fix that, {}", remedy));
                 }
             }
             return Ok(judged);
@@ -301,12 +304,12 @@ mod tests {
     #[test]
     fn who_is_away_is_named_and_no_time_is_worked_out() {
         let shown = progress(&standing(&["vm"], &["friend"]), 100, None);
-        assert_eq!(shown.note.as_deref(), Some("on the way to vm; waits for friend, who is not there now"));
+        assert_eq!(shown.note.as_deref(), Some("copying to vm; is waiting for friend, which is offline"));
         assert_eq!((shown.bytes_done, shown.bytes_total), (40, None));
         let two = progress(&standing(&[], &["friend", "nas"]), 100, None);
-        assert_eq!(two.note.as_deref(), Some("waits for friend and nas, who are not there now"));
+        assert_eq!(two.note.as_deref(), Some("is waiting for friend and nas, which are offline"));
         let all_there = progress(&standing(&["vm"], &[]), 100, None);
-        assert_eq!((all_there.note.as_deref(), all_there.bytes_total), (Some("on the way to vm"), Some(100)));
+        assert_eq!((all_there.note.as_deref(), all_there.bytes_total), (Some("copying to vm"), Some(100)));
         assert_eq!(progress(&standing(&[], &[]), 100, None).note.as_deref(), Some("being checked"));
     }
 }

@@ -176,7 +176,10 @@ impl Worker {
 
     fn wait_for_room(&self) -> Result<(), Failure> {
         let hours = self.library.engine.gate.delay().map(|delay| format!(" {delay}")).unwrap_or_default();
-        self.report_with(0, Some(format!("waiting for free space while photos are copied to your other places{hours}")));
+        self.report_with(
+            0,
+            Some(format!("waiting for free space while photos are copied to your other places{hours}")),
+        );
         std::thread::sleep(ROUND);
         self.check_cancelled()
     }

@@ -119,7 +119,8 @@ impl Landing {
     pub fn trouble(&self) -> Option<Notice> {
         let state = self.state.lock();
         let failed = state.arrivals.values().find_map(|staged| staged.failed.as_ref());
-        let failed = failed.map(|(why, _)| notice!("Received files cannot be stored yet. The reason is: {}", why));
+        let failed =
+            failed.map(|(why, _)| notice!("Received files cannot be stored yet. The reason is: {}", why));
         let mishap = state.mishap.clone().filter(|(at, _)| at.elapsed() < TOLD_FOR).map(|(_, what)| what);
         [mishap, failed, self.room.trouble().map(Notice::from)]
             .into_iter()

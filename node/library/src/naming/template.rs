@@ -176,7 +176,8 @@ impl FromStr for Template {
         }
         if text.starts_with('/') || text.split('/').any(|name| name == "..") {
             return Err(
-                "a template cannot begin with / or contain .., because files must stay inside the folder".into()
+                "a template cannot begin with / or contain .., because files must stay inside the folder"
+                    .into(),
             );
         }
         let (mut parts, mut rest) = (Vec::new(), text);

@@ -12,7 +12,6 @@ use safelight_engine::Engine;
 use safelight_engine::names::{Names, normal_name};
 use safelight_engine::workers::drives::recorded_device;
 use safelight_proto::id::{ShootId, VolumeId};
-use safelight_proto::vocabulary::Rule;
 use safelight_store::db::folders::{InnerDrive, Place};
 
 use super::log::CheckLog;
@@ -20,6 +19,11 @@ use crate::checkout::account::text;
 use crate::checkout::folder::Folder;
 use crate::checkout::place::UNKNOWN_DEVICE;
 use crate::context::Library;
+
+/// The code of the remedy for originals that are missing from their folder.
+pub const ORIGINALS_MISSING: &str = "originals-missing";
+/// The code of the remedies for all other faults of originals.
+pub const ORIGINALS_FAULT: &str = "originals-fault";
 
 const MOUNT_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -147,7 +151,6 @@ impl Folders {
         names: &Names,
         ids: &BTreeSet<ShootId>,
         name: Option<&str>,
-        rule: &Rule,
     ) -> Explanation {
         let path = &self.paths[folder];
         let all = self.parts_of(names, ids, name);
@@ -221,8 +224,12 @@ impl Folders {
             ),
         };
         Explanation {
-            reason: format!("It has {} copies of {}: {why}.", rule.copies, rule.whole().copies),
-            remedy,
+            reason: format!("{why}."),
+            remedy: remedy.coded(if matches!(fault, Fault::Missing(_)) {
+                ORIGINALS_MISSING
+            } else {
+                ORIGINALS_FAULT
+            }),
         }
     }
 }

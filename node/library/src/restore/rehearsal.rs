@@ -96,8 +96,10 @@ impl Work<'_> {
     }
 
     pub(super) fn note_wrong_coding(&mut self, roll: RollId, error: &str) {
-        let why =
-            notice!("its pieces are intact, but the rebuilt file does not match the original: {}", public(&error));
+        let why = notice!(
+            "its pieces are intact, but the rebuilt file does not match the original: {}",
+            public(&error)
+        );
         self.find(roll, None, why);
     }
 
@@ -200,9 +202,7 @@ impl Work<'_> {
             }
             if began.elapsed() >= DOUBT || self.reporter.is_cancelled() {
                 let cannot = cannot.filter(|_| claim.connected);
-                return Ok(
-                    cannot.map(|fault| format!("its computer lists it but cannot read it: {fault}"))
-                );
+                return Ok(cannot.map(|fault| format!("its computer lists it but cannot read it: {fault}")));
             }
             tokio::time::sleep(GLANCE).await;
         }

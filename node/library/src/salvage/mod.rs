@@ -185,8 +185,7 @@ fn find(dirs: &[PathBuf], phrase: &RecoveryPhrase, reporter: &Reporter) -> Resul
             );
             reporter.notice(format!("{pieces} found, of {batches} of photos"));
             if !all_ours {
-                reporter
-                    .notice(format!("data of other libraries was skipped: {}", others.join(", ")));
+                reporter.notice(format!("data of other libraries was skipped: {}", others.join(", ")));
             }
             Ok(found)
         }

@@ -36,11 +36,11 @@ pub struct IngestArgs {
     /// Cards, folders, files [default: the memory cards that are plugged in]
     #[arg(value_name = "PATH", value_hint = ValueHint::AnyPath)]
     paths: Vec<PathBuf>,
-    /// The shoot they belong to, new or known
+    /// Their shoot, new or existing
     #[arg(long, value_name = "NAME", value_parser = values::shoot, add = complete::shoots())]
     shoot: Option<String>,
-    /// For the archive of past years: each folder in PATH becomes a shoot, the newest first. Folders that are only years or
-    /// months are looked into. Goes on where it stopped
+    /// For an archive: each folder in PATH becomes a shoot, newest first. Folders named after years or months are searched
+    /// for shoots. An interrupted import continues where it stopped
     #[arg(long, requires = "paths", conflicts_with_all = ["shoot", "name_template", "dry_run", "report", "eject"])]
     shoot_per_folder: bool,
     /// Leave out photos that are already in another shoot, such as last week's job on the card [default without --shoot]
@@ -49,10 +49,10 @@ pub struct IngestArgs {
     /// Read the cards twice, and compare: for a card, reader or cable that you do not trust. Takes twice the time
     #[arg(long)]
     verify_source: bool,
-    /// When to end: stored on this computer, or safe in several places
+    /// When to finish: once stored on this computer, or once fully backed up
     #[arg(long, value_enum, default_value_t = Wait::Stored)]
     wait: Wait,
-    /// Unmount the cards once all of them is copied and verified
+    /// Eject the cards once everything is copied and verified
     #[arg(long)]
     eject: bool,
     /// Write a report into this folder: text, JSON and ASC MHL
@@ -67,10 +67,10 @@ pub struct IngestArgs {
     /// For {photographer} in names [default: who the camera says]
     #[arg(long, value_name = "NAME", value_parser = values::name)]
     photographer: Option<String>,
-    /// Name the working copy by this; see `safelight naming --help`
+    /// The template for names in the working folder; see `safelight naming --help`
     #[arg(long, value_name = "TEMPLATE")]
     name_template: Option<Template>,
-    /// Put nothing into the working folder
+    /// Do not copy the files to the working folder
     #[arg(long, conflicts_with = "name_template")]
     no_working_copy: bool,
     /// Show what the files would be called in the working folder, and store nothing
@@ -117,8 +117,7 @@ pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         return archive::ingest(&paths, wait, options, global);
     }
     if shoot.is_none() && !global.asks() {
-        let message =
-            "name the cards or folders to import, and their shoot; nothing was stored";
+        let message = "name the cards or folders to import, and their shoot; nothing was stored";
         return Err(Failure::usage(message).next("safelight ingest CARD --shoot NAME"));
     }
     let (paths, cards) = match paths.is_empty() {

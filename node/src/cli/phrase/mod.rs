@@ -134,8 +134,14 @@ pub fn show_and_check(
 }
 
 fn show(phrase: &PhraseText, input: &mut dyn BufRead, screen: &mut dyn Write) -> io::Result<()> {
-    writeln!(screen, "This is your recovery phrase. Anybody with these {WORDS} words can read and control your library.")?;
-    writeln!(screen, "Without them, you cannot recover anything. They are shown only once, so write them on paper.\n")?;
+    writeln!(
+        screen,
+        "This is your recovery phrase. Anybody with these {WORDS} words can read and control your library."
+    )?;
+    writeln!(
+        screen,
+        "Without them, you cannot recover anything. They are shown only once, so write them on paper.\n"
+    )?;
     writeln!(screen, "{}", page(phrase).as_str())?;
     write!(screen, "Press Enter when it is written down. ")?;
     screen.flush()?;
@@ -221,7 +227,7 @@ mod tests {
         }
         let document = temp.path().join("phrase.docx");
         fs::write(&document, b"PK\x03\x04 and so on").expect("written");
-        assert!(read(&document).expect_err("no text").message.contains("no plain text"));
+        assert!(read(&document).expect_err("no text").message.contains("not plain text"));
     }
 
     /// A person who reads the words off the screen and types what is asked for.
@@ -271,7 +277,7 @@ mod tests {
     #[test]
     fn nobody_there_means_nothing_made() {
         let failure = show_and_check(&phrase(), &mut io::empty(), &mut io::sink()).expect_err("no input");
-        assert!(failure.message.contains("nothing was made"), "{failure}");
+        assert!(failure.message.contains("nothing was created"), "{failure}");
     }
 
     #[test]

@@ -41,19 +41,19 @@ pub struct RestoreArgs {
     /// With --all: this shoot before the others; may be given several times
     #[arg(long, value_name = "SHOOT", conflicts_with = "shoot", value_parser = values::shoot, add = complete::shoots())]
     first: Vec<String>,
-    /// The folder to fill; nothing in it is ever overwritten
+    /// The destination folder; existing files are never overwritten
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     to: PathBuf,
     /// Only files that match, such as '*.CR3'; may be given several times
     #[arg(long, value_name = "GLOB")]
     include: Vec<String>,
-    /// No files that match; may be given several times
+    /// Skip files that match; may be given several times
     #[arg(long, value_name = "GLOB")]
     exclude: Vec<String>,
-    /// Do as if this place were gone; may be given several times
+    /// Restore as if this place were gone; may be given several times
     #[arg(long, value_name = "PLACE", value_parser = values::site)]
     without: Vec<Site>,
-    /// Name folders and files by this, not as on the card; see `safelight naming --help`
+    /// A template for the names of folders and files; see `safelight naming --help`
     #[arg(long, value_name = "TEMPLATE")]
     name_template: Option<Template>,
     /// Leave out the versions that an edit has replaced
@@ -67,7 +67,7 @@ pub struct RestoreArgs {
     /// All such folders, each in a folder of its own
     #[arg(long, group = "by_folder", conflicts_with_all = BY_SHOOT)]
     folders: bool,
-    /// With --folder or --folders: those of this computer
+    /// With --folder or --folders: the computer that they are on
     #[arg(long, value_name = "COMPUTER", requires = "by_folder")]
     from: Option<String>,
 }
@@ -124,7 +124,9 @@ pub(super) fn came_back(document: &RestoreDoc) -> String {
     text.push_str(&failed(&document.files_failed, heading));
     text.push_str(&paths(EARLIER_VERSIONS, &document.earlier_versions));
     if !document.earlier_versions.is_empty() {
-        text.push_str("If a missing drive or computer comes back, move these files away and restore again.\n");
+        text.push_str(
+            "If a missing drive or computer comes back, move these files away and restore again.\n",
+        );
     }
     for renamed in document.renamed.iter().take(MAX_TOLD) {
         text.push_str(&format!("  {} was written as {}\n", plain(&renamed.path), plain(&renamed.written_as)));

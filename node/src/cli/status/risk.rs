@@ -7,7 +7,7 @@ use crate::cli::table::Align::Left;
 use crate::cli::table::table;
 
 /// Beside every such figure.
-pub const NOT_IN_IT: &str = "Not in it: software faults, ransomware, a lost phrase.";
+pub const NOT_IN_IT: &str = "Not included: software faults, ransomware, a lost phrase.";
 
 const HARDWARE: &str = "drives and places that fail";
 const DEPARTURE: &str = "a friend or service that vanishes";
@@ -20,7 +20,7 @@ pub fn risk(risk: &RiskDoc, settled: bool) -> String {
         rows.push(line("together", risk.total));
     }
     let mut text =
-        format!("\nChance to lose any shoot within a year\n{}", table(&[("", Left), ("", Left)], rows));
+        format!("\nChance of losing any shoot within a year\n{}", table(&[("", Left), ("", Left)], rows));
     text.extend(risk.assumptions.as_ref().map(assumptions));
     if risk.amber && settled {
         text +=
@@ -32,7 +32,7 @@ pub fn risk(risk: &RiskDoc, settled: bool) -> String {
 /// In `plan`: how it would change.
 pub fn change(risk: &PlanRiskDoc) -> String {
     let together = |risk: &RiskDoc| odds(risk.total);
-    let what = "The chance to lose any shoot within a year";
+    let what = "The chance of losing any shoot within a year";
     let sentence = match (&risk.before, &risk.after) {
         (None, None) => return String::new(),
         (Some(now), None) => format!("{what} is {} now; afterwards some cannot be read.", together(now)),
@@ -100,7 +100,7 @@ mod tests {
             "0.3 % of places",
             "5 % of places",
             "within 3 days (a drive) or 16",
-            "Not in it: software faults, ransomware, a lost phrase. Those happen to about 1 in 1,000",
+            "Not included: software faults, ransomware, a lost phrase. Those happen to about 1 in 1,000",
             "rule show",
         ] {
             assert!(text.contains(part), "{part}: {text}");

@@ -54,7 +54,7 @@ fn played(spoil: &str) -> (Result<(), Failure>, DemoDoc) {
     fs::write(card.join("b.CR3"), b"12345").expect("writable");
     let program = actor(temp.path(), &card, spoil);
     let dir = temp.path().join("stage");
-    let mut stage = Stage::of(dir.clone(), program, Interrupt::never(), true).expect("set");
+    let mut stage = Stage::of(dir.clone(), program, Interrupt::never()).expect("set");
     let mut script = Script { document: DemoDoc::default(), quiet: true };
     let result = play(&mut stage, &mut script, Some(card));
     stage.clear().expect("cleared");

@@ -123,7 +123,7 @@ fn keys_that_cannot_be_kept_outside_stay_in_the_home() {
     assert_eq!(synced.keep(&keys).expect("kept in the home"), None);
     assert!(has(&home.join(FOLDER), &keys));
     let notice = synced.notice(&keys.node()).expect("it is synced");
-    assert!(notice.contains("Its key lies there, too"), "{notice}");
+    assert!(notice.contains("Its key is in that folder too"), "{notice}");
 }
 
 #[cfg(target_os = "linux")]

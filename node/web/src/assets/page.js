@@ -30,10 +30,11 @@ async function refresh() {
 function replace(part, next) {
   const chosen = [...part.querySelectorAll(":checked")].map((input) => input.value);
   const focused = part.contains(document.activeElement) && document.activeElement.outerHTML;
-  const unfolded = [...part.querySelectorAll(".technical[open]")].map((details) => details.textContent);
+  const title = (details) => details.matches(".technical") ? details.textContent : details.firstElementChild.textContent;
+  const unfolded = [...part.querySelectorAll("details[open]")].map(title);
   part.replaceChildren(...next.childNodes);
-  for (const details of part.querySelectorAll(".technical")) details.open = unfolded.includes(details.textContent);
-  for (const control of part.querySelectorAll("a, button, input")) {
+  for (const details of part.querySelectorAll("details")) details.open ||= unfolded.includes(title(details));
+  for (const control of part.querySelectorAll("a, button, input, summary")) {
     if (chosen.includes(control.value)) control.checked = true;
     if (control.outerHTML === focused) control.focus({ preventScroll: true });
   }

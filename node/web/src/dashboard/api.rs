@@ -25,8 +25,10 @@ pub fn routes() -> Routes {
 
 async fn start(page: Page, body: Body) -> Result<Response, Refusal> {
     let request = body::command(body, FORM_TIME).await?;
-    let (patience, task) =
-        (request.patience(), Task::new("Running a command from another program", "/activity", request.command));
+    let (patience, task) = (
+        request.patience(),
+        Task::new("Running a command from another program", "/activity", request.command),
+    );
     let begun = page.dashboard.jobs.start(&page, task, patience).await?;
     Ok((StatusCode::CREATED, [(LOCATION, format!("/api/v1{}", begun.url()))], Json(begun.job.now()))
         .into_response())

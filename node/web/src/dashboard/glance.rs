@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use safelight_commands::overview::document::StatusDoc;
+use safelight_commands::overview::summary::{self as overview, Circumstances};
 use safelight_commands::serving::facts::{self, ShootStamp};
 use safelight_commands::{App, status};
 use safelight_common::{Failure, blocking};
@@ -15,6 +16,7 @@ use safelight_library::shoots::ShootDoc;
 pub struct Glance {
     /// Without its shoots, and without risks.
     pub status: StatusDoc,
+    pub summary: overview::Summary,
     /// The latest first.
     pub shoots: Vec<Shoot>,
 }
@@ -56,6 +58,8 @@ impl Glances {
 async fn look(app: &Arc<App>, before: Option<Arc<Glance>>) -> Result<Glance, Failure> {
     drives::refresh(app.engine()).await;
     let mut status = status::snapshot(app, status::Shoots::AllWithoutRisks).await?;
+    let summary =
+        status.summary.take().unwrap_or_else(|| overview::Summary::of(&status, &Circumstances::now()));
     let app = Arc::clone(app);
     let glance = blocking(move || {
         let stamps = facts::shoot_stamps(&app);
@@ -77,7 +81,7 @@ async fn look(app: &Arc<App>, before: Option<Arc<Glance>>) -> Result<Glance, Fai
         };
         let mut shoots: Vec<Shoot> = std::mem::take(&mut status.shoots).into_iter().map(shoot).collect();
         shoots.sort_by_cached_key(|shoot| Reverse(shoot.date_ms()));
-        Glance { status, shoots }
+        Glance { status, summary, shoots }
     });
     Ok(glance.await)
 }

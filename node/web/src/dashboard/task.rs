@@ -81,8 +81,13 @@ impl Task {
 
     /// Begins it, and leads to the page that tells how it goes.
     pub async fn begin(self, page: &Page) -> Result<Redirect, Refusal> {
+        self.begin_and_wait(page, QUICK).await
+    }
+
+    /// The same, but shows the progress only if it takes longer than `wait`.
+    pub async fn begin_and_wait(self, page: &Page, wait: Duration) -> Result<Redirect, Refusal> {
         let begun = page.dashboard.jobs.start(page, self, DEFAULT_TIMEOUT).await?;
-        let is_done = begun.job.exit_within(QUICK).await == Some(Exit::Done);
+        let is_done = begun.job.exit_within(wait).await == Some(Exit::Done);
         let goes_back = is_done && matches!(begun.view, View::Back);
         Ok(Redirect::to(&if goes_back { begun.way_back() } else { begun.url() }))
     }

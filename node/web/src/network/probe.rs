@@ -85,7 +85,8 @@ async fn open(network: &Network, link: &Link, url: &str) -> Result<(), Notice> {
     let own = facts::web_settings(&network.engine).acme_trust;
     let own = blocking(move || certificate::read(own)).await.map_err(|reason| Notice::of_error(&*reason))?;
     let browser = client(Some(&own))?;
-    let mut page: Url = url.split('#').next().unwrap_or_default().parse().map_err(|_| "it is not a valid address")?;
+    let mut page: Url =
+        url.split('#').next().unwrap_or_default().parse().map_err(|_| "it is not a valid address")?;
     let mut door = send(browser.get(page.clone())).await?;
     if let Some(behind) = door.headers().get(LOCATION).and_then(|to| page.join(to.to_str().ok()?).ok()) {
         page = Some(behind)

@@ -48,9 +48,11 @@ impl Public {
         let trouble = match (&issued, failure) {
             (None, Some(reason)) => Some(Trouble::NotIssued { name, reason }),
             (Some(old), Some(reason)) => Some(Trouble::NotRenewed { name, until: old.end(), reason }),
-            (Some(old), None) if old.has_expired() => {
-                Some(Trouble::NotRenewed { name, until: old.end(), reason: "a new one has not arrived yet".into() })
-            }
+            (Some(old), None) if old.has_expired() => Some(Trouble::NotRenewed {
+                name,
+                until: old.end(),
+                reason: "a new one has not arrived yet".into(),
+            }),
             _ => None,
         };
         (issued, trouble)

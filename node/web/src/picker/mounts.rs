@@ -3,15 +3,15 @@
 use std::path::{Path, PathBuf};
 
 use safelight_common::blocking;
+use safelight_library::remedy::BUILT_IN_DRIVE;
 use safelight_platform::device::{label, mounted};
 
 /// Mounted drives that pages look at.
 const MAX_MOUNTS: usize = 64;
-pub const OWN_DRIVE: &str = "Built-in drive";
 
 /// What people call the drive at `mount`.
 pub fn name_of(mount: &Path) -> String {
-    Some(label(mount)).filter(|name| !name.is_empty()).unwrap_or_else(|| OWN_DRIVE.into())
+    Some(label(mount)).filter(|name| !name.is_empty()).unwrap_or_else(|| BUILT_IN_DRIVE.into())
 }
 
 pub async fn mounts() -> Vec<PathBuf> {

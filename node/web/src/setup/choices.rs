@@ -4,11 +4,12 @@ use std::path::{Path, PathBuf};
 
 use futures::future::join_all;
 use safelight_library::cards::may_be_card;
+use safelight_library::remedy::BUILT_IN_DRIVE;
 use safelight_platform::device::{Device, Space, mounted};
 use safelight_platform::fs::dir::check_writable;
 use safelight_proto::vocabulary::Media;
 
-use crate::picker::mounts::{OWN_DRIVE, mount_of, mounts, name_of};
+use crate::picker::mounts::{mount_of, mounts, name_of};
 use crate::picker::probe::probe;
 
 /// Less free room is not worth the question, in bytes.
@@ -26,10 +27,17 @@ pub struct DriveChoice {
 }
 
 impl DriveChoice {
+    pub fn is_built_in(&self) -> bool {
+        std::env::home_dir().is_some_and(|own| Some(own.as_path()) == self.folder.parent())
+    }
+
     /// What people call its drive.
     pub fn name(&self) -> String {
-        let parent = self.folder.parent().unwrap_or(&self.folder);
-        if std::env::home_dir().is_some_and(|own| own == parent) { OWN_DRIVE.into() } else { name_of(parent) }
+        if self.is_built_in() {
+            BUILT_IN_DRIVE.into()
+        } else {
+            name_of(self.folder.parent().unwrap_or(&self.folder))
+        }
     }
 }
 
@@ -68,9 +76,7 @@ fn choice(parent: &Path, own: &Path) -> Option<DriveChoice> {
         return None;
     }
     let folder = parent.join("Safelight");
-    // A drive is typed with its options after a comma.
-    let is_fit =
-        folder.to_str().is_some_and(|path| !path.contains(',') && !path.chars().any(char::is_control));
+    let is_fit = folder.to_str().is_some_and(|path| !path.chars().any(char::is_control));
     let is_ours = check_writable(if folder.exists() { &folder } else { parent }).is_ok();
     let space = Space::of(parent).ok().filter(|space| space.free >= LEAST_FREE)?;
     let device = Device::of(parent).ok().filter(|device| !device.volatile)?;

@@ -55,6 +55,27 @@ const WORKING: &str = "/setup/working";
 const RECOVERING: &str = "/setup/recovering";
 const REPLACE: &str = "/setup/replace";
 
+/// The field that says where the off-site copy goes.
+const OFF_SITE: &str = "off_site";
+
+struct OffSiteChoice {
+    value: &'static str,
+    label: &'static str,
+    /// The node's page that continues the set-up.
+    page: &'static str,
+}
+
+/// The first is the default.
+const OFF_SITE_CHOICES: [OffSiteChoice; 3] = [
+    OffSiteChoice { value: "bucket", label: "Cloud storage, such as Backblaze B2", page: "/places/bucket" },
+    OffSiteChoice { value: "friend", label: "A friend's computer or NAS", page: "/places/add" },
+    OffSiteChoice { value: "later", label: "Decide later", page: "/" },
+];
+
+fn off_site_choice(fields: &Fields) -> Option<&'static OffSiteChoice> {
+    OFF_SITE_CHOICES.iter().find(|choice| fields.contains(OFF_SITE, choice.value))
+}
+
 pub struct Setup {
     dir: PathBuf,
     /// Safelight could start by itself here.
@@ -88,7 +109,12 @@ struct Course {
 /// For the node: where a browser goes that has set it up.
 pub fn afterwards() -> Router {
     Router::new()
-        .route(WORKING, get(Redirect::to("/")))
+        .route(
+            WORKING,
+            get(async |query: Fields| {
+                Redirect::to(off_site_choice(&query).map_or("/", |choice| choice.page))
+            }),
+        )
         .route(RECOVERING, get(Redirect::to("/recover/photos")))
 }
 
@@ -218,7 +244,10 @@ impl Course {
     fn notes(&self) -> Vec<Notice> {
         let job = self.job.as_ref().filter(|_| self.wishes.is_recovery).map(Job::now).unwrap_or_default();
         let broke_off = job.failure().map(|failure| {
-            notice!("The recovery was interrupted, so some shoots and computers may be missing here: {}", failure.message)
+            notice!(
+                "The recovery was interrupted, so some shoots and computers may be missing here: {}",
+                failure.message
+            )
         });
         job.notices.into_iter().chain(broke_off).collect()
     }

@@ -7,12 +7,14 @@ use axum::extract::State;
 use maud::{Markup, html};
 use safelight_commands::people::MIN_PASSWORD_CHARS;
 use safelight_common::container;
+use safelight_library::proposals::Proposal;
 
 use super::choices::{DriveChoice, offered};
 use super::mistake::form_with;
-use super::{RELOAD_SECONDS, REPLACE, Setup, WORKING, drives, protect, salvage};
+use super::{OFF_SITE, OFF_SITE_CHOICES, RELOAD_SECONDS, REPLACE, Setup, WORKING, drives, protect, salvage};
 use crate::caller::{Caller, Via};
 use crate::error::WebError;
+use crate::fields::Fields;
 use crate::forms::{Form, bucket_access};
 use crate::frame::{Refusal, failure_page, plain, plain_with};
 use crate::notice::{details, sentence};
@@ -25,13 +27,13 @@ pub async fn first(State(setup): State<Arc<Setup>>) -> Markup {
         ("create", "Create a library", "This is your first computer with Safelight."),
         ("join", "Join a library", "You have a code from a computer of that library."),
         ("replace", "This replaces my old computer", "The old one still works, and you have your 24 words."),
-        ("recover", "Recover a library", "The studio is gone, and you have your 24 words."),
-        (salvage, "Rescue photos from drives", "No computer is left, but drives and your 24 words are."),
+        ("recover", "Recover a library", "Your computer is gone, and you have your 24 words."),
+        (salvage, "Rescue photos from drives", "You have only backup drives and your 24 words."),
     ];
     let body = html! {
         section.verdict.large {
             h1 { "Keep every shoot " em { "safe" } "." }
-            p { "Safelight spreads your photos over several places, so that any one of them can be lost." }
+            p { "Safelight backs your photos up to several places, so that they survive a fire, a theft or a dead drive." }
         }
         section.cards { @for (way, title, about) in ways { a.card.stack href={ "/setup/" (way) } { h2 { (title) } small { (about) } } } }
     };
@@ -42,10 +44,19 @@ pub fn step(title: &str, about: &str, body: Markup) -> Markup {
     plain(title, html! { div.parts.narrow { (heading(title, about)) section.card.stack { (body) } } })
 }
 
-/// The questions that all ways ask.
+/// The questions of a computer that joins or recovers a library.
 fn this_computer(form: &Form, setup: &Setup, offered: &[DriveChoice], caller: Caller, place: &str) -> Markup {
     let typed = setup.course().typed.clone();
+    let drives = drives::Offer::new(&setup.dir, offered, &[], &typed);
+    html! {
+        (name_and_place(form, &typed, place))
+        fieldset.stack { legend { "Where should this computer keep its backup?" } (drives.checkboxes(form)) (drives.folder(form)) }
+        (start_at_login(form, setup))
+        (owner(form, &typed, caller))
+    }
+}
 
+fn name_and_place(form: &Form, typed: &Fields, place: &str) -> Markup {
     let preset = |variable, usual: &str| {
         std::env::var(variable)
             .ok()
@@ -54,32 +65,67 @@ fn this_computer(form: &Form, setup: &Setup, offered: &[DriveChoice], caller: Ca
     };
     let name = preset(container::NAME, &safelight_platform::host::name());
     html! {
-        (form.input("Name of this computer", "name").value(name).typed(&typed))
-        (form.input("Place", "place").value(preset(container::PLACE, place)).typed(&typed)
-            .hint("Such as studio, home or a friend's name. One building is one place."))
-        (drives::fieldset(form, &setup.dir, offered, &typed))
-        @if setup.can_start { (form.checkbox("Start Safelight whenever I log in", "start", "yes", true)) }
+        (form.input("Name of this computer", "name").value(name).typed(typed))
+        (form.input("Place", "place").value(preset(container::PLACE, place)).typed(typed)
+            .hint("The building that it is in, such as studio, home or a friend's name."))
+    }
+}
+
+fn start_at_login(form: &Form, setup: &Setup) -> Markup {
+    html! { @if setup.can_start { (form.checkbox("Start Safelight whenever I log in", "start", "yes", true)) } }
+}
+
+/// Somebody who sets up from another computer needs a password to sign in afterwards.
+fn owner(form: &Form, typed: &Fields, caller: Caller) -> Markup {
+    html! {
         @if caller.via != Via::Loopback {
-            (form.input("Your name, to sign in with", "owner").typed(&typed))
+            (form.input("Your name, to sign in with", "owner").typed(typed))
             (form.input("Your password", "password").kind("password").hint(&format!("{MIN_PASSWORD_CHARS} characters or more.")))
         }
     }
 }
 
+/// The built-in drive, and the external one with the most room among those without photos. `offered` is sorted by room.
+fn usual_drives<'a>(offered: &'a [DriveChoice], photos: &[Proposal]) -> Vec<&'a DriveChoice> {
+    let has_photos = |drive: &DriveChoice| {
+        photos.iter().any(|one| drive.folder.parent().is_some_and(|top| one.path.starts_with(top)))
+    };
+    let built_in = offered.iter().find(|drive| drive.is_built_in());
+    let external = offered.iter().find(|drive| !drive.is_built_in() && !has_photos(drive));
+    built_in.into_iter().chain(external).collect()
+}
+
 pub async fn create(State(setup): State<Arc<Setup>>, Extension(caller): Extension<Caller>) -> Markup {
     let (offered, found) = tokio::join!(offered(&[]), proposals(|_| false, Vec::new()));
     let typed = setup.course().typed.clone();
-    let fields = |form: &Form| html! { (protect::fieldset(form, &found, &typed)) (this_computer(form, &setup, &offered, caller, "studio")) button.button.main { "Continue" } };
-    step(
-        "Create a library",
-        "Choose your photos, and a drive for their backup. Another place comes next.",
-        setup.form("/setup/create", &fields),
-    )
+    let drives = drives::Offer::new(&setup.dir, &offered, &usual_drives(&offered, &found), &typed);
+    let off_site = typed.text(OFF_SITE).unwrap_or_else(|| OFF_SITE_CHOICES[0].value.into());
+    let fields = |form: &Form| {
+        html! {
+            (protect::fieldset(form, &found, &typed))
+            fieldset.stack {
+                legend { "Where should the copies go?" }
+                (drives.checkboxes(form))
+                @if drives.needs_folder() { (drives.folder(form)) }
+                p.soft { "And off-site, in case of fire or theft:" }
+                @for choice in OFF_SITE_CHOICES { (form.radio(choice.label, OFF_SITE, choice.value, choice.value == off_site)) }
+            }
+            (owner(form, &typed, caller))
+            (form.fold("advanced", "Advanced", &|| html! {
+                (name_and_place(form, &typed, "studio"))
+                @if !drives.needs_folder() { (drives.folder(form)) }
+                @if !found.is_empty() { (protect::count_originals(form, &typed)) }
+                (start_at_login(form, &setup))
+            }))
+            button.button.main { "Continue" }
+        }
+    };
+    step("Create a library", "Your photos stay where they are.", setup.form("/setup/create", &fields))
 }
 
 pub async fn words(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal> {
     let draft = setup.course().draft.clone().ok_or(WebError::NoSuchPage)?;
-    let about = "If this computer is gone, they unlock the photos that your other places keep. Nothing can replace them. Keep them on paper, at another place.";
+    let about = "You need them to recover your photos if this computer is lost. Nobody can replace them, so keep them on paper in another building.";
     let body = html! { (widgets::words(&draft.phrase)) a.button.main href="/setup/check" { "I have them on paper" } };
     Ok(step("Write down these 24 words", about, body))
 }
@@ -103,13 +149,13 @@ pub async fn join(State(setup): State<Arc<Setup>>, Extension(caller): Extension<
         html! {
             (form.input("Code", "code").typed(&typed).hint("It begins with SAFELIGHT-"))
             (this_computer(form, &setup, &offered, caller, ""))
-            (form.checkbox("It is filled at the studio first, and moves to its place later", "seeding", "yes", typed.has("seeding")))
+            (form.checkbox("This computer is at the studio for its first backup, and moves later", "seeding", "yes", typed.has("seeding")))
             button.button.main { "Join" }
         }
     };
     step(
         "Join a library",
-        "The code comes from “Add a place” on a studio.",
+        "The library's owner creates the code on their Places page.",
         setup.form("/setup/join", &fields),
     )
 }
@@ -120,13 +166,13 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
     let fields = |form: &Form| {
         html! {
             (form.phrase(typed.exact("phrase")))
-            (form.input("Address of a computer that is left", "address").typed(&typed).optional()
-                .hint("It is on your recovery kit, and on your friend's Safelight page. Leave it empty if one is in this home or office."))
+            (form.input("Address of a computer that survived", "address").typed(&typed).optional()
+                .hint("It is on your recovery kit, and on your friend's Safelight page. Leave it empty if that computer is on this network, or if you use cloud storage."))
             details #bucket open[typed.has("bucket")] {
-                summary { "No computer is left, but a storage bucket is" }
+                summary { "My backup is in cloud storage (a bucket)" }
                 div.stack {
                     (bucket_access(form, &typed, true))
-                    (form.input("Region, if it is asked for", "region").typed(&typed).optional())
+                    (form.input("Region, if your provider needs one", "region").typed(&typed).optional())
                     (form.input("After a theft: a time just before it", "time").typed(&typed).optional()
                         .hint("Such as 2026-11-21 14:30. Whatever was written into the bucket later is ignored."))
                 }
@@ -134,11 +180,11 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
             (this_computer(form, &setup, &offered, caller, "studio"))
             (form.checkbox("The old studio was stolen: end its client links, passwords and alerts", "stolen", "yes", typed.has("stolen")))
             button.button.main { "Find my library" }
-            small { "No computer is left, but drives are? " a href=(salvage::FORM) { "Rescue photos from drives" } "." }
+            small { "Do you have only backup drives? " a href=(salvage::FORM) { "Rescue photos from drives" } "." }
         }
     };
-    let about = "Your words and one computer's address, or a bucket's, are the way in. The photos come from all places that survive, so have \
-                 those switched on. Next you see the plan, and confirm it.";
+    let about = "Enter your 24 words and say where your backup is. Turn on any computers that survived. You will see a plan before \
+                 anything is restored.";
     step("Recover a library", about, setup.form("/setup/recover", &fields))
 }
 
@@ -149,7 +195,7 @@ pub async fn replace(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
         html! {
             (form.hidden("replaces", "yes"))
             (form.phrase(typed.exact("phrase")))
-            (form.input("Address of the old computer", "address").typed(&typed).optional().hint("Leave it empty if both are in the same network."))
+            (form.input("Address of the old computer", "address").typed(&typed).optional().hint("Leave it empty if both are on the same network."))
             (this_computer(form, &setup, &offered, caller, "studio"))
             button.button.main { "Find my old computer" }
         }
@@ -172,9 +218,9 @@ pub async fn working(
     let body = html! {
         // From another computer a script would not get past the node's new certificate, so the browser reloads.
         div #working .parts.narrow data-live[caller.via == Via::Loopback] data-events="" {
-            (heading("Setting this computer up", html! {
+            (heading("Setting up this computer", html! {
                 "The dashboard opens when it is done."
-                @if caller.via != Via::Loopback { " It has another certificate, so your browser will warn you once more." }
+                @if caller.via != Via::Loopback { " It uses a new certificate, so your browser will warn you once more." }
             }))
             section.card.stack { @for notice in &now.notices { p { strong { (sentence(notice)) } } (details(notice, false)) } (how_far(&now)) }
             (setup.form(WORKING, &|_| html! { button.button { "Stop" } }))

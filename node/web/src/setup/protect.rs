@@ -14,25 +14,32 @@ use crate::forms::Form;
 use crate::picker::proposals::{proposals, size_and_path, upload_time};
 use crate::widgets::item;
 
+fn is_ticked(typed: &Fields, name: &str, value: &str) -> bool {
+    !typed.has("name") || typed.contains(name, value)
+}
+
 pub fn fieldset(form: &Form, found: &[Proposal], typed: &Fields) -> Markup {
-    let is_ticked = |name, value: &str| !typed.has("name") || typed.contains(name, value);
-    let about = "Then one backup drive and one other place are enough, and this computer needs no room for your archive.";
     html! {
         fieldset.stack {
             legend { "What should be protected?" }
             @for one in found {
                 @let path = one.path.display().to_string();
                 (form.hidden("proposed", &path))
-                (form.checkbox(item(&one.name, size_and_path(one)), "protect", &path, is_ticked("protect", &path)))
+                (form.checkbox(item(&one.name, size_and_path(one)), "protect", &path, is_ticked(typed, "protect", &path)))
             }
             @if found.is_empty() {
-                small { "No photos were found here. Plug in your photo drives and " a href="/setup/create" { "look again" } ", or add folders later." }
-            } @else {
-                small { "Nothing is moved. New and changed files are backed up from now on. You can add other folders later." }
-                (form.checkbox(item("Count these originals as one of my three copies", about), "originals", "yes", is_ticked("originals", "yes")))
+                small { "No photos were found. Plug in your photo drives and " a href="/setup/create" { "look again" } ", or add folders later." }
             }
         }
     }
+}
+
+pub fn count_originals(form: &Form, typed: &Fields) -> Markup {
+    let label = item(
+        "Count my originals as one of three copies",
+        "One backup drive and one off-site copy are then enough.",
+    );
+    form.checkbox(label, "originals", "yes", is_ticked(typed, "originals", "yes"))
 }
 
 /// The answer, and a sentence on whether that fits and how long it takes.

@@ -63,7 +63,8 @@ pub async fn page(State(setup): State<Arc<Setup>>) -> Markup {
             button.button.main { "Bring the photos back" }
         }
     };
-    let about = "With your 24 words and enough backup drives, you can restore photos without any other computer.";
+    let about =
+        "With your 24 words and enough backup drives, you can restore photos without any other computer.";
     step("Rescue photos from drives", about, setup.form(FORM, &fields))
 }
 

@@ -20,7 +20,7 @@ use safelight_engine::provision::make::NodePlan;
 use safelight_proto::vocabulary::Site;
 use tokio::runtime::Handle;
 
-use super::{RECOVERING, REPLACE, Setup, WORKING, drives, protect};
+use super::{OFF_SITE, RECOVERING, REPLACE, Setup, WORKING, drives, off_site_choice, protect};
 use crate::caller::{Caller, Via};
 use crate::error::WebError;
 use crate::fields::{Fields, wrong};
@@ -42,6 +42,8 @@ pub struct Draft {
     pub asked: Vec<usize>,
     /// Whether the photos fit, and how long they take.
     pub outlook: Option<String>,
+    /// The answer to where the off-site copy goes.
+    off_site: Option<&'static str>,
 }
 
 /// What is done once the home stands.
@@ -111,12 +113,14 @@ pub async fn draft(
     let phrase = course.draft.take().map_or_else(new_phrase, |draft| Ok(draft.phrase))?;
     let asked = places_to_ask(phrase.words().count());
     let asked = asked.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
-    course.draft = Some(Draft { plan, wishes: Wishes { protection, ..wishes }, phrase, asked, outlook });
+    let off_site = off_site_choice(&fields).map(|choice| choice.value);
+    course.draft =
+        Some(Draft { plan, wishes: Wishes { protection, ..wishes }, phrase, asked, outlook, off_site });
     Ok(Redirect::to("/setup/words"))
 }
 
 pub async fn create(State(setup): State<Arc<Setup>>, fields: Fields) -> Next {
-    let Draft { plan, wishes, phrase, asked, .. } =
+    let Draft { plan, wishes, phrase, asked, off_site, .. } =
         setup.course().draft.clone().ok_or(WebError::StaleForm)?;
     for (at, word) in phrase.words().enumerate().filter(|(at, _)| asked.contains(at)) {
         if !fields.exact(&format!("word_{}", at + 1)).trim().eq_ignore_ascii_case(word) {
@@ -127,7 +131,7 @@ pub async fn create(State(setup): State<Arc<Setup>>, fields: Fields) -> Next {
     begin(&setup, "/setup/create", wishes, DEFAULT_TIMEOUT, |_| async move {
         found_library(&dir, &plan, &phrase).await
     });
-    Ok(Redirect::to(WORKING))
+    Ok(Redirect::to(&off_site.map_or(WORKING.into(), |choice| format!("{WORKING}?{OFF_SITE}={choice}"))))
 }
 
 pub async fn join(

@@ -30,10 +30,7 @@ const WORKER_SCRIPT: &str = concat!("'use strict';\n", include_str!("queue.js"),
 /// What a browser allows while it sends. The script shows the one that holds.
 const NOTES: [(&str, &str); 4] = [
     ("open", "Keep this page open and the screen on until all files are received."),
-    (
-        "screen",
-        "Keep this page in front, because this browser does not upload in the background.",
-    ),
+    ("screen", "Keep this page in front, because this browser does not upload in the background."),
     (
         "background",
         "If you close this page, the upload continues for a few minutes. The rest is sent when you open it again.",

@@ -17,6 +17,15 @@ async function audit() {
   const keys = SETTING_KEYS.map((key) => key.replaceAll(".", "\\.")).join("|");
   const jargon = new RegExp(`(?<![\\w/.-])(safelight [a-z-]+|--[a-z]+|(${keys})\\b)|/p2p|/ip[46]/|12D3KooW|os error`, "g");
   for (const { index } of shown.textContent.matchAll(jargon)) findings.push(`jargon: ${shown.textContent.substr(index, 80)}`);
+  // The limits hold for the top of the overview as it first appears.
+  const top = document.querySelector("#top");
+  if (top && !top.querySelector("details[open]")) {
+    const visible = [top, ...top.querySelectorAll("*")].filter((one) => one.checkVisibility());
+    const words = top.innerText.trim().split(/\s+/).length;
+    const buttons = visible.filter((one) => one.matches(".button")).length;
+    const tones = visible.filter((one) => one.matches(".safe, .busy, .risk, .hint")).length;
+    if (words > 80 || buttons > 4 || tones > 1) findings.push(`${words} words, ${buttons} buttons, ${tones} colours: ${top.innerText}`);
+  }
   for (const size of ["200%", ""]) {
     root.style.fontSize = size;
     if (root.scrollWidth > innerWidth) findings.push(`too wide at text size ${size}`);

@@ -212,6 +212,30 @@ impl Browser {
     /// load, and nothing sticks out at the side, even with text of twice the size.
     #[track_caller]
     pub fn look(&self, name: &str) -> &Self {
+        self.audit(name, &[(PHONE, "dark", ""), (DESKTOP, "light", "")])
+    }
+
+    /// The same, with both colour schemes at both widths.
+    #[track_caller]
+    pub fn look_in_every_theme(&self, name: &str) -> &Self {
+        let screens = [
+            (PHONE, "dark", ""),
+            (PHONE, "light", "-light"),
+            (DESKTOP, "dark", "-dark"),
+            (DESKTOP, "light", ""),
+        ];
+        self.audit(name, &screens)
+    }
+
+    /// Opens the folds of the overview, and the advanced options of the set-up.
+    pub fn unfold(&self) -> &Self {
+        self.run("document.querySelectorAll('#top details:not(.technical), #advanced').forEach((one) => one.open = true)");
+        self
+    }
+
+    /// Each screen is a width, a colour scheme and the end of the screenshot's name.
+    #[track_caller]
+    fn audit(&self, name: &str, screens: &[(u32, &str, &str)]) -> &Self {
         if !self.has_script {
             return self;
         }
@@ -219,7 +243,7 @@ impl Browser {
             "if (!window.axe) {{ {} }}",
             fs::read_to_string(setting("SAFELIGHT_AXE")).unwrap()
         ));
-        for (width, scheme) in [(PHONE, "dark"), (DESKTOP, "light")] {
+        for &(width, scheme, suffix) in screens {
             self.screen(width, 700, scheme);
             self.screen(
                 width,
@@ -231,7 +255,7 @@ impl Browser {
                 json!(setting_keys()),
                 include_str!("audit.js")
             ));
-            self.screenshot(&format!("{name}-{width}"));
+            self.screenshot(&format!("{name}-{width}{suffix}"));
             assert_eq!(findings, json!([]), "{name} at {width} pixels");
         }
         let log = self.call("/se/log", json!({"type": "browser"})).unwrap().to_string();

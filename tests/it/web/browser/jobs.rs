@@ -59,9 +59,18 @@ pub(super) fn choose<'a>(browser: &'a Browser, label: &str, folder: &Path) -> &'
     browser.fill("New folder", fresh).tap("Use this folder")
 }
 
+/// In the form of a new library, clears the proposed drives, leaves the off-site copy for later, and shows the advanced options.
+pub(super) fn without_proposals(browser: &Browser) -> &Browser {
+    browser.run(
+        "document.querySelectorAll('[name=drive]').forEach((one) => one.checked = false);
+        document.querySelectorAll('[value=later]').forEach((one) => one.checked = true)",
+    );
+    browser.unfold()
+}
+
 pub(super) fn describe(cluster: &Cluster, browser: &Browser, name: &str, kind: &str) {
-    browser.fill("Name of this computer", name).fill("Place", name);
-    choose(browser, "A folder of your choice", &cluster.volume(name, kind)).fill("Kind of drive", kind);
+    without_proposals(browser).fill("Name of this computer", name).fill("Place", name);
+    choose(browser, "A folder of your choice", &cluster.volume(name, kind)).fill("Type of drive", kind);
 }
 
 /// Gives the recovery phrase.
@@ -73,7 +82,7 @@ pub(super) fn write_the_words_down(browser: &Browser) -> String {
             browser.fill(label.trim(), word);
         }
     }
-    browser.click("Create the library").see("Protected folders");
+    browser.click("Create the library").see("Overview");
     phrase
 }
 
@@ -86,7 +95,7 @@ fn three_jobs(width: u32, has_script: bool) {
     let phrase = write_the_words_down(&browser);
     browser.look("overview-empty").click("Places").tap("Add a drive to this computer");
     choose(browser.look("places-drive"), "A folder on it", &cluster.volume("studio", "hdd"))
-        .fill("Kind of drive", "Hard")
+        .fill("Type of drive", "Hard")
         .click("Add the drive");
     let add = |day, shoot| {
         browser.click("Add photos").tap("A folder on the studio computer");
@@ -98,13 +107,13 @@ fn three_jobs(width: u32, has_script: bool) {
     add(18, "Miller family").see("Not safe yet").look("card-keep");
     browser
         .click("Overview")
-        .see("1 shoot is at risk")
+        .see("Your backup is not complete yet")
         .tap("studio")
         .see("would be missing")
         .look("overview-risk");
 
     browser
-        .click("Add a place")
+        .click("Add an off-site copy")
         .look("place-add")
         .click("Invite a friend")
         .see("Waiting for")
@@ -156,9 +165,21 @@ pub(super) fn recover(cluster: &Cluster, browser: &Browser, phrase: &str) {
     let told = browser.see("Your photos are back").look("recover-done").text("main");
     assert!(between(&told, "Miller family is back", "Close").contains("Smith wedding is back"), "{told}");
     assert_same(&tree(&card(cluster, 21)), &cluster.place("back/Smith wedding"));
-    browser.click("Overview").see("Is the old studio gone for good?").look("overview-recovered");
-    browser.click("Yes, start the repair").see("No longer in use");
-    assert!(!browser.click("Overview").text("main").contains("gone for good"));
+    browser.click("Overview").see("Your recovery is not finished").look("overview-recovered");
+    give_up_the_old_studio(browser);
+    assert!(!browser.click("Overview").text("main").contains("Your recovery"));
+}
+
+/// From the overview. A studio that had set something up is replaced by a plan, and any other by one question.
+pub(super) fn give_up_the_old_studio(browser: &Browser) {
+    let page = browser.click("Open your recovery").text("main");
+    if page.contains("gone for good?") {
+        browser.click("Yes, start the repair").see("No longer in use");
+    } else if page.contains("Bring my folders back") {
+        browser.click("Bring my folders back").see("Your folders are back");
+    } else {
+        browser.click("Rebuild my backup").see("has taken over");
+    }
 }
 
 #[test]
@@ -220,17 +241,17 @@ fn a_bucket_is_added_and_recovered_from() {
             .fill("Key id", KEY_ID)
             .fill("Secret key", SECRET)
     };
-    browser.click("Add a place").click("Add a bucket").look("bucket-add");
-    give_bucket().fill("The most to store", "2TB").run("document.querySelector('[name=lock]').click()");
-    browser.click("Try it and add it").see("is a place now").look("bucket-added");
+    browser.click("Add an off-site copy").click("Add a bucket").look("bucket-add");
+    give_bucket().fill("Storage limit", "2TB").run("document.querySelector('[name=lock]').click()");
+    browser.click("Test and add the bucket").see("is now your off-site copy").look("bucket-added");
     cluster.until_safe("studio", "Smith wedding");
     browser
         .click("Places")
-        .see("It alone brings everything back. It cannot be erased before")
+        .see("This bucket alone can restore everything. It cannot be erased before")
         .look("bucket-places");
     let page = browser.run("return document.querySelector('[href*=\"/bucket/\"]').href");
     browser.go(page.as_str().unwrap()).see("Downloaded in").see("Requests in").look("bucket");
-    browser.fill("The most to store", "3TB").click("Save").see("of 3");
+    browser.fill("Storage limit", "3TB").click("Save").see("of 3");
     browser
         .go(page.as_str().unwrap())
         .see("It cannot be erased before")
@@ -239,10 +260,7 @@ fn a_bucket_is_added_and_recovered_from() {
 
     cluster.burn("studio");
     let _new = new_computer(&cluster, &browser, "attic");
-    browser
-        .click("Recover a library")
-        .tap("No computer is left, but a storage bucket is")
-        .look("bucket-recover");
+    browser.click("Recover a library").tap("My backup is in cloud storage").look("bucket-recover");
     give_bucket().fill("Your 24 words", std::fs::read_to_string(cluster.phrase()).unwrap());
     describe(&cluster, &browser, "attic", "SSD");
     browser.click("Find my library").see("What do you need first?");

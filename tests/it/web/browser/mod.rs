@@ -6,6 +6,7 @@ mod month;
 mod places;
 mod readme;
 mod shoots;
+pub mod states;
 mod studios;
 mod tour;
 

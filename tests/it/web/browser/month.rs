@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 
 use super::driver::{Browser, DESKTOP, PHONE, PUBLIC_IP};
-use super::jobs::{choose, describe, new_computer, write_the_words_down};
+use super::jobs::{choose, describe, give_up_the_old_studio, new_computer, write_the_words_down};
 use super::readme::{SHOOTS, landscape};
 use crate::support::process::Job;
 use crate::support::web::WebServer;
@@ -48,29 +48,25 @@ fn from_an_empty_computer_to_a_clients_download_after_a_fire() {
     let _attic = new_computer(&cluster, &browser, "attic");
     browser.click("Recover a library").fill("Your 24 words", &phrase).fill("Address of a computer", address);
     describe(&cluster, &browser, "attic", "SSD");
-    browser.click("Find my library").see("What do you need first?");
-    browser
-        .click("Overview")
-        .see("Is the old studio gone for good?")
-        .click("Yes, start the repair")
-        .see("No longer in use");
+    browser.click("Find my library").see("Your recovery plan");
+    give_up_the_old_studio(browser.click("Overview"));
     browser.click("Client links").see("2 downloads so far").see("also while this computer is off");
     client_downloads(&cluster, &send_the_best(&browser, false), &root, "relayed");
 }
 
 /// Returns the friend's node, and the address that its page tells.
 fn drives_and_friend(cluster: &Cluster, browser: &Browser) -> (Job, String) {
-    choose(browser.click("Choose a working folder"), "Working folder", &cluster.place("edits"))
+    choose(browser.unfold().click("Choose a working folder"), "Working folder", &cluster.place("edits"))
         .click("Save the working folder");
-    browser.click("Overview").click("Add a drive");
+    browser.click("Overview").unfold().click("Add a drive");
     choose(browser, "A folder on it", &cluster.volume("studio", "hdd"))
-        .fill("Kind of drive", "Hard")
+        .fill("Type of drive", "Hard")
         .click("Add the drive");
     browser
         .see("Hard disk of studio")
         .click("Overview")
         .see("2 of 6 done")
-        .click("Add a place")
+        .click("Add an off-site copy")
         .click("Invite a friend");
     let (code, invite) = (browser.see("Waiting for").text("code"), browser.run("return location.href"));
     let friend = new_computer(cluster, browser, "friend");
@@ -106,9 +102,14 @@ fn cloud_server(cluster: &mut Cluster, browser: &Browser) -> (Pebble, PathBuf) {
 }
 
 fn alert_and_kit(browser: &Browser, alerts: &WebServer, phrase: &str) {
-    browser.click("Overview").see("3 of 5 done").click("Set up an alert").tap("To a program of your own");
+    browser
+        .click("Overview")
+        .see("3 of 5 done")
+        .unfold()
+        .click("Set up alerts")
+        .tap("To a program of your own");
     browser.fill("Its address", alerts.url("/hook")).fill("Key that signs", PASSWORD).click("Add this alert");
-    browser.click("Overview").see("no message has arrived").click("Send a test");
+    browser.click("Overview").unfold().see("Check that your alerts reach you").click("Send a test");
     alerts.until("the test", |_| true);
     browser.click("Overview").see("4 of 5 done").click("Make the recovery kit");
     browser.fill("Your 24 words", phrase).click("Make the recovery kit").see("Your computers");

@@ -16,7 +16,7 @@ fn places_are_checked_added_retired_and_shut_out() {
     let mut cluster = library();
     let browser = opened(&cluster, DESKTOP);
     browser.click("Places").see("Connected").look("places");
-    browser.tap("Check drives").click("Read and check").see("The drives are sound");
+    browser.tap("Check drives").click("Read and check").see("The drives are healthy");
     browser
         .click("Close")
         .tap("Check drives")
@@ -52,19 +52,19 @@ fn places_are_checked_added_retired_and_shut_out() {
     let said =
         eventually(|| Some(joining.said()).filter(|said| said.contains("Tell it")).ok_or(joining.said()));
     browser
-        .fill("The six digits", between(&said, "joining is ", "."))
+        .fill("The six digits", between(&said, "code is ", "."))
         .look("place-studio")
         .click("Let it in")
         .see("studio in: done");
     joining.finish().done();
 
     cluster.stop("friend");
-    browser.click("Overview").see("friend does not answer").look("overview-silent");
+    browser.click("Overview").see("friend is offline").look("overview-silent");
     manage("computer", "nodes", "name", "friend")
         .click("Report it stolen")
         .look("stolen")
-        .click("Shut it out")
-        .see("friend is shut out");
+        .click("Remove it for good")
+        .see("friend was removed");
     manage("drive", "volumes", "media", "hdd").look("drive");
 }
 

@@ -67,7 +67,7 @@ fn the_overview_of_a_safe_library_is_pictured() {
     cluster.ask("studio", &words!["drill", "--without", "studio"]).done();
 
     let browser = opened(&cluster, DESKTOP);
-    browser.see("Every shoot is safe").see("Last proven");
+    browser.see("Every shoot is safe").see("Last tested");
     let bottom = browser.run(
         "return document.querySelector('#overview > section:last-of-type').getBoundingClientRect().bottom",
     );

@@ -23,14 +23,19 @@ fn shoots_are_looked_through_sent_restored_moved_and_deleted() {
     browser
         .see("Every shoot is safe")
         .click("Recover")
-        .tap("Rehearse")
+        .tap("Test a restore")
         .look("recover")
-        .click("Start the rehearsal")
-        .see("The rehearsal passed");
-    browser.click("Overview").click("Recover").click("A whole folder").see("Go back to").look("history");
+        .click("Start the test")
+        .see("The restore test passed");
     browser
         .click("Overview")
-        .see("Last proven")
+        .click("Recover")
+        .click("A whole folder")
+        .see("Restore a folder")
+        .look("history");
+    browser
+        .click("Overview")
+        .see("Last tested")
         .tap("studio")
         .see("Every file comes back from")
         .look("overview");
@@ -65,7 +70,7 @@ fn shoots_are_looked_through_sent_restored_moved_and_deleted() {
         .see("7 photos")
         .look("client");
     browser.click("DSC_2").look("client-photo").go(dashboard.as_str().unwrap());
-    browser.click("Client links").look("links").click("End this link").see("There is none");
+    browser.click("Client links").look("links").click("End this link").see("You have no links yet");
     organize(&browser);
 }
 
@@ -79,7 +84,7 @@ fn organize(browser: &Browser) {
     browser.click("Take back all").see("3 files are back");
     choose(browser, "DSC_4")
         .click("Move or delete")
-        .tap("Move to another")
+        .tap("Move to a new")
         .fill("The other shoot", "Party")
         .click("Move")
         .see("3 shoots");
@@ -125,7 +130,7 @@ fn the_best_photos_are_found_chosen_and_sent() {
         .see("1 of 5")
         .see("first dance")
         .look("photo-marks")
-        .click("Remove from the choice");
+        .click("Remove from the selection");
     browser.click("Back to").see("2 chosen").click("Select all 5").see("6 chosen").click("Cancel");
     browser.fill("Stars", "4 stars").click("Search").see("Found 2 of 7").look("shoot-found");
     browser

@@ -5,7 +5,7 @@
 use std::path::PathBuf;
 
 use super::driver::{Browser, DESKTOP};
-use super::jobs::{open, write_the_words_down};
+use super::jobs::{open, without_proposals, write_the_words_down};
 use crate::buckets::server::{KEY_ID, SECRET, Server};
 use crate::support::process::{Job, command};
 use crate::support::{Cluster, Tree, assert_same, camera, disk, fs, photos, tree};
@@ -52,22 +52,21 @@ impl<'a> Desk<'a> {
         photos::write(&self.own, "Pictures/Lightroom/Main.lrcat", self.name.as_bytes());
         job(&self.own.join("Pictures"), self.name, 3);
         self.browser.click("Create a library").see("Pictures, with your Lightroom catalog");
+        self.look("create");
         match backup_drive {
-            Some(drive) => {
-                self.browser.fill("Name of this computer", self.name).tap(drive).fill("Kind of drive", kind)
-            }
+            // With an external drive, the proposals are all that she needs.
+            Some(drive) => self.browser.see(drive).unfold().fill("Name of this computer", self.name),
             None => self.describe("studio", kind),
         };
-        self.look("create");
         write_the_words_down(&self.browser)
     }
 
     fn describe(&self, place: &str, kind: &str) -> &Browser {
-        self.browser
+        without_proposals(&self.browser)
             .fill("Name of this computer", self.name)
             .fill("Place", place)
             .fill("A folder of your choice", self.cluster.volume(self.name, kind))
-            .fill("Kind of drive", kind)
+            .fill("Type of drive", kind)
     }
 
     #[track_caller]
@@ -126,7 +125,7 @@ impl<'a> Desk<'a> {
     fn recover(&self, phrase: &str, way_in: impl Fn(&Browser) -> &Browser, went: &Tree) {
         way_in(self.browser.click("Recover a library").fill("Your 24 words", phrase));
         self.describe("studio", "USB").click("Find my library").see("Every shoot can come back");
-        self.look("found").click("Put all my folders back").see("Your folders are back");
+        self.look("found").click("Bring my folders back").see("Your folders are back");
         assert!(self.look("back").clicks.take() <= 6);
         assert_same(went, &self.own.join("Pictures"));
     }
@@ -154,9 +153,13 @@ fn one_laptop() {
     job(&archive, "Adams", 1);
     let laptop = Desk::new(&cluster, "laptop", "ada");
     let phrase = laptop.create("USB", Some("Red"));
-    laptop.browser.see("nobody would notice");
-    bucket(laptop.look("first").click("Add a place").click("Add a bucket"));
-    laptop.browser.fill("The most to store", "2TB").click("Try it and add it").see("is a place now");
+    laptop.browser.see("Add a bucket");
+    bucket(laptop.look("first"));
+    laptop
+        .browser
+        .fill("Storage limit", "2TB")
+        .click("Test and add the bucket")
+        .see("is now your off-site copy");
     assert!(laptop.until_safe().clicks.take() <= 15);
     laptop.take_card();
 
@@ -170,7 +173,7 @@ fn one_laptop() {
     laptop
         .look("part")
         .click("Put it back where it was")
-        .see("is ready")
+        .see("DSC_1.JPG is back")
         .click("Settings")
         .click("Make room");
     laptop.look("room");
@@ -178,7 +181,7 @@ fn one_laptop() {
     let blue = plug("Blue", "blue", "256M");
     job(&cluster.place("media/Blue"), "Borrowed", 2);
     laptop.browser.click("Overview").see("Unplugged, last seen").see("Protect Blue");
-    assert!(!laptop.look("proposed").click("Do not ask again").text("main").contains("Blue"));
+    assert!(!laptop.look("proposed").unfold().click("Do not ask again").text("main").contains("Blue"));
     let went = laptop.burn();
     drop((red, blue));
 
@@ -186,7 +189,7 @@ fn one_laptop() {
     Desk::new(&cluster, "phoenix", "ada").recover(
         &phrase,
         |browser| {
-            bucket(browser.tap("No computer is left, but a storage"));
+            bucket(browser.tap("My backup is in cloud storage"));
             browser
         },
         &went,
@@ -219,8 +222,8 @@ fn three_places_and_a_new_computer() {
     old.look("hand-over").click("Hand over");
     new.browser.see("fetch your other folders");
     new.look("steps")
-        .click("Bring photos back")
-        .click("Put all my folders back")
+        .click("See the recovery plan")
+        .click("Bring my folders back")
         .see("Your folders are back")
         .click("Overview")
         .see("You may wipe tower");
@@ -257,7 +260,7 @@ fn desk_and_road() {
     desk.browser
         .fill("The six digits", crate::web::access::between(&told, "invited you: ", "."))
         .click("Let it in");
-    road.browser.see("Smith").click("Use this working folder");
+    road.browser.see("Smith").unfold().click("Use this working folder");
     road.look("working").click("Put it into the working folder").see("is ready");
     assert!(!tree(&road.own.join("Pictures")).is_empty());
     let went = desk.burn();

@@ -37,7 +37,7 @@ pub fn other_settings(cluster: &Cluster, browser: &Browser) {
         .look("settings-rule")
         .fill("Drives that may", "1")
         .click("Save the rule")
-        .see("at risk");
+        .see("not complete yet");
     assert_eq!(cluster.status("studio")["rule"], "2-1-0");
     let phrase = fs::read_to_string(cluster.phrase()).unwrap();
     subject("Recovery phrase")
@@ -187,12 +187,12 @@ fn the_keyboard_is_enough_and_nothing_moves_for_those_who_ask() {
     photos::write(&cluster.place("film"), "A.MOV", &photos::noise(2, 0, 20_000_000));
     tab_to(&browser, "A folder on")
         .press(&format!("{ENTER}{TAB}{}{TAB}{TAB}Film{ENTER}", cluster.place("film").display()));
-    browser.see("verified here: yes").see("format the card: not yet").look("card-waiting");
+    browser.see("verified here: yes").see("Fully backed up: not yet").look("card-waiting");
     for (wish, animations) in [("no-preference", 1), ("reduce", 0)] {
         browser.prefer("prefers-reduced-motion", wish);
         assert_eq!(browser.run("return document.getAnimations().length"), animations);
     }
-    browser.click("Overview").see("1 shoot is being copied").look("overview-copying");
+    browser.click("Overview").see("1 shoot is being backed up").look("overview-copying");
     browser.click("Adding photos to Film").click("Stop").see("This did not finish");
 }
 

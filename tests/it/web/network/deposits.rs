@@ -167,12 +167,12 @@ fn a_delivery_that_cannot_be_left_is_refused_with_the_cause_that_applies() {
         cluster.ask("studio", &words!["send", "Smith", "--leave"]).refused(&[cause, "no link", next]);
     };
     set(&cluster, "friend", "gateway.room", "off");
-    is_refused(&cluster, "the gateway keeps no deliveries", "gateway.room");
+    is_refused(&cluster, "the gateway does not store deliveries", "gateway.room");
     set(&cluster, "friend", "gateway.room", "30MB");
     set(&cluster, "friend", "web.certificate", "none");
     is_refused(&cluster, "no certificate that browsers trust", "its certificate");
     set(&cluster, "friend", "gateway.listen", "none");
-    is_refused(&cluster, "does not pass this computer's clients on", "safelight open");
+    is_refused(&cluster, "does not forward clients to this computer", "safelight open");
     cluster.stop("friend");
     is_refused(&cluster, "the gateway does not answer", "nodes");
     set(&cluster, "studio", "web.gateway", "none");

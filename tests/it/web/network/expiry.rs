@@ -42,7 +42,7 @@ fn a_certificate_that_runs_out_is_in_status_doctor_and_alerts_also_at_the_studio
     certify_until(&cluster, 5, false);
     set(&cluster, "cloud", "web.name", "photos.test");
     set(&cluster, "cloud", "web.certificate", cluster.place("both.pem"));
-    until("it is warned of", || is_told(&cluster, "cloud", "runs out on"));
+    until("it is warned of", || is_told(&cluster, "cloud", "expires on"));
     certify_until(&cluster, 1, true);
     until("it has expired", || is_told(&cluster, "cloud", "has expired"));
     until("the studio hears of it", || is_told(&cluster, "studio", "gateway's certificate"));

@@ -26,7 +26,7 @@ fn without_a_domain_clients_get_links_and_nothing_else() {
 
     set(&cluster, "cloud", "gateway.listen", "none");
     set(&cluster, "studio", "web.gateway", "cloud");
-    until("it is refused", || troubled(&web(&cluster, "studio"), "does not pass clients on").then_some(()));
+    until("it is refused", || troubled(&web(&cluster, "studio"), "does not forward clients").then_some(()));
     cluster.ask("cloud", &words!["config", "web.gateway", "studio"]).failed(1);
 }
 

@@ -109,7 +109,8 @@ fn a_studio_is_not_retired_before_the_gateway_has_confirmed_its_withdrawals() {
     cluster.until("studio", "it can go", is_retired);
     cluster.stop("friend");
     cluster.ask("studio", &words!["delete", "Smith", "*.NEF"]).done();
-    let status = cluster.until("laptop", "it is needed", |status| warns(status, "studio cannot go yet"));
+    let status =
+        cluster.until("laptop", "it is needed", |status| warns(status, "studio cannot be retired yet"));
     assert!(!is_retired(&status), "{status:#}");
     restart(cluster, "friend", "studio");
     cluster.until("studio", "it can go again", is_retired);

@@ -147,7 +147,7 @@ fn a_limit_with_a_mistake_is_refused_until_it_is_corrected() {
     let mut run = container(&cluster);
     run.env("SAFELIGHT_DRIVE", drive(&cluster, "one", "media=nas,capacity=half"));
     let nas = Nas::start(&cluster, run);
-    assert!(nas.submit("/setup/create", &[]).contains("is no size"));
+    assert!(nas.submit("/setup/create", &[]).contains("is not a valid size"));
     assert_eq!(status(&nas.submit("/setup/create", &[("capacity", "0.4G")])), "303");
     assert!(nas.ask("/setup/check", &[]).contains("Safelight may use 400 MB."));
 }

@@ -136,5 +136,5 @@ fn after_a_theft_no_secret_is_taken_over_and_a_missing_path_is_named() {
     let again = cluster.ask("new", &words!["takeover", "studio", "--stolen"]).done();
     assert!(again["to_do"].to_string().contains("goes was not found here"), "{again}");
     assert!(cluster.status("new")["warnings"].to_string().contains("goes was not found here"));
-    cluster.ask("new", &words!["takeover", "nobody"]).refused(&["no set-up"]);
+    cluster.ask("new", &words!["takeover", "nobody"]).refused(&["no settings"]);
 }

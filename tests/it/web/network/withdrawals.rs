@@ -146,7 +146,7 @@ fn ending_a_link_or_removing_a_person_says_when_that_cannot_travel() {
         [words!["links", "end", link["id"].as_str().expect("an id")], words!["people", "remove", person]]
     {
         let said = cluster.ask("studio", &command);
-        assert!(said.code == Some(0) && said.err.contains("cannot hear what you have ended"), "{said:#?}");
+        assert!(said.code == Some(0) && said.err.contains("do not know yet which links"), "{said:#?}");
     }
 }
 
@@ -158,11 +158,7 @@ fn a_withdrawal_that_no_drive_can_store_is_told_and_counts() {
     until_heard(&cluster);
     cluster.ask("laptop", &words!["volume", "retire", drive]).done();
     until("the lockout says why it does not travel", || {
-        cluster
-            .ask("laptop", &words!["lockout"])
-            .out
-            .contains("cannot hear what you have ended")
-            .then_some(())
+        cluster.ask("laptop", &words!["lockout"]).out.contains("do not know yet which links").then_some(())
     });
     cluster.until("laptop", "it counts", |status| status["not_backed_up"]["files"] == 1);
     cluster.ask("laptop", &words!["volume", "add", drive]).done();

@@ -25,7 +25,8 @@ pub async fn send(how: &How, message: &Message) -> Result<(), Notice> {
     let How::Mail { to, from, server, port, encryption, user, password, certificate } = how else {
         return Err(notice!("this is not an e-mail address"));
     };
-    let address = |text: &str| text.parse::<Address>().map_err(|_| format!("'{text}' is not a valid e-mail address"));
+    let address =
+        |text: &str| text.parse::<Address>().map_err(|_| format!("'{text}' is not a valid e-mail address"));
     let sender = address(from)?;
     let mail = lettre::Message::builder()
         .from(Mailbox::new(Some("Safelight".to_owned()), sender.clone()))

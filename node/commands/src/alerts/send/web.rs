@@ -98,7 +98,11 @@ pub fn explain(error: &reqwest::Error) -> Notice {
     while let Some(source) = reason.source() {
         reason = source;
     }
-    let what = if error.is_connect() { "the server cannot be reached" } else { "the server did not accept the message" };
+    let what = if error.is_connect() {
+        "the server cannot be reached"
+    } else {
+        "the server did not accept the message"
+    };
     notice!("{}: {}", Notice::from(what), Notice::of_error(reason))
 }
 

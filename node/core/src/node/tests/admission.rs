@@ -63,7 +63,7 @@ fn a_studio_comes_in_when_both_sides_saw_the_same_code() {
 
 #[test]
 fn a_studio_that_is_not_confirmed_ends_its_invite() {
-    for (ending, words) in [(Ending::Refused, "refused there"), (Ending::Withdrawn, "nobody waits")] {
+    for (ending, words) in [(Ending::Refused, "refused there"), (Ending::Withdrawn, "no longer active")] {
         let mut world = studio_invited(None);
         answer(&mut world, 2, Comparison::Equal);
         world.tell(1, Event::EndInvite(Hash::of(&SECRET), ending));

@@ -60,7 +60,7 @@ impl State {
     }
 
     /// The time at which a silent `volume` stops counting for verdicts if nothing changes, milliseconds since 1970.
-    pub(crate) fn counts_until(&self, volume: &VolumeId) -> u64 {
+    pub fn counts_until(&self, volume: &VolumeId) -> u64 {
         let Some((host, info)) = self.manifest().volume(volume) else { return 0 };
         let grace = self.grace();
         let of_drive = if info.absent == 0 { u64::MAX } else { self.trusted_until(grace, &host, info) };

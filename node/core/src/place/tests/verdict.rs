@@ -57,7 +57,7 @@ fn met_is_safe_and_an_empty_library_too() {
     assert_eq!((judgement.verdict, judgement.remedy), (Verdict::Safe, None));
     assert_eq!(
         judgement.reason,
-        "2,412 files of Smith wedding meet 3-2-1: lose any 2 drives or any kind of drive or any place and all come back."
+        "2,412 files of Smith wedding would survive the loss of any 2 drives or any type of storage or any place."
     );
     assert_eq!(judgement.standing.copies.survives_volumes, 2);
     assert_eq!(judge(&three(), &rule("3-2-1"), &rates(), None, &[]).verdict, Verdict::Safe);
@@ -68,7 +68,10 @@ fn what_can_be_met_catches_up() {
     let rolls = [roll(1, 1, &[1, 2, 3], 86), roll(2, 1, &[1], 214)];
     let judgement = judge(&three(), &rule("3-2-1"), &rates(), Some("Smith wedding"), &rolls);
     assert_eq!((judgement.verdict, judgement.remedy), (Verdict::CatchingUp, None));
-    assert_eq!(judgement.reason, "Until it is copied: Lose studio and 214 files of Smith wedding are gone.");
+    assert_eq!(
+        judgement.reason,
+        "The backup is not finished. If you lost studio, 214 files of Smith wedding would be gone."
+    );
     let sites = judgement.standing.sites.iter().map(|(site, stands)| (site.name(), *stands));
     assert_eq!(sites.collect::<Vec<_>>(), [("cloud", true), ("friend", true), ("studio", false)]);
 }
@@ -79,7 +82,7 @@ fn one_site_is_at_risk_and_told_to_add_another() {
     let rolls = [roll(1, 1, &[1, 2, 3], 214)];
     let judgement = judge(&studio, &rule("3-2-1"), &rates(), Some("Smith wedding"), &rolls);
     assert_eq!(judgement.verdict, Verdict::AtRisk);
-    assert_eq!(judgement.reason, "Lose studio and 214 files of Smith wedding are gone.");
+    assert_eq!(judgement.reason, "If you lost studio, 214 files of Smith wedding would be gone.");
     let [one] = &additions(judgement)[..] else { panic!("one drive is enough") };
     assert_eq!((&one.site, one.not.len(), tenths(one.bytes)), (&None, 0, 43));
 }
@@ -99,7 +102,7 @@ fn a_missing_medium_is_named() {
     let disks = topology(&[("studio", "hdd"), ("friend", "hdd"), ("home", "hdd")]);
     let judgement =
         judge(&disks, &rule("3-2-1"), &rates(), Some("Smith wedding"), &[roll(1, 1, &[1, 2, 3], 1)]);
-    assert_eq!(judgement.reason, "Lose every hdd drive and 1 file of Smith wedding is gone.");
+    assert_eq!(judgement.reason, "If you lost every hdd drive, 1 file of Smith wedding would be gone.");
     assert_eq!(additions(judgement).pop().expect("a drive").not, [Media::Hdd]);
 }
 
@@ -165,7 +168,7 @@ fn full_is_not_met_by_coded_shards() {
     let judgement = judge(&four, &rule("3-2-1 full"), &rates(), Some("Smith wedding"), &coded);
     assert_eq!(judgement.verdict, Verdict::CatchingUp);
     assert!(
-        judgement.reason.contains("Smith wedding has 1 full copies; 3-2-1 full asks for 3"),
+        judgement.reason.contains("Smith wedding has 1 full copies, and needs 3"),
         "{}",
         judgement.reason
     );

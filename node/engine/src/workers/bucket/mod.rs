@@ -102,7 +102,8 @@ struct Upkeep {
 }
 
 impl Worker for Upkeep {
-    const JOB: Job = Job { name: "bucket-upkeep", activity: "renewing a bucket's locks and removing unused files" };
+    const JOB: Job =
+        Job { name: "bucket-upkeep", activity: "renewing a bucket's locks and removing unused files" };
 
     fn signals(&self) -> Vec<&Signal> {
         self.engine.activity()

@@ -161,7 +161,8 @@ async fn measure(engine: &Arc<Engine>) -> Result<(), Failure> {
 }
 
 fn catalog_of(engine: &Engine, roll: &Roll) -> Result<Catalog, Failure> {
-    let key = engine.reading_key.as_ref().ok_or_else(|| Failure::new("this computer cannot read the library"))?;
+    let key =
+        engine.reading_key.as_ref().ok_or_else(|| Failure::new("this computer cannot read the library"))?;
     engine.catalogs.catalog(engine.library_id, roll, key).map_err(|error| Failure::new(error.to_string()))
 }
 
@@ -206,9 +207,7 @@ async fn record(
 ) -> Result<RollId, Failure> {
     if !engine.core.ask(is_of_use).await? {
         undo(written).await;
-        return Err(Failure::new(
-            "it is out of date, because its files were deleted or repacked meanwhile",
-        ));
+        return Err(Failure::new("it is out of date, because its files were deleted or repacked meanwhile"));
     }
     written.record(engine).await?;
     let (worker, new, hash) = (Arc::clone(engine), written.roll.roll, written.roll.catalog_hash);

@@ -46,7 +46,9 @@ pub fn explain_unreadable(error: &io::Error) -> String {
         }
         ErrorKind::NotFound => "No such file or folder; is its card or drive still there?".to_owned(),
         _ if sys::is_fault_of_medium(error) => {
-            format!("{error}: the card, its reader or the cable is faulty. Try another reader, then import again")
+            format!(
+                "{error}: the card, its reader or the cable is faulty. Try another reader, then import again"
+            )
         }
         _ => error.to_string(),
     }
@@ -59,7 +61,7 @@ mod tests {
     #[test]
     fn a_refusal_says_who_and_what_to_do() {
         let denied = explain_unreadable(&ErrorKind::PermissionDenied.into());
-        assert!(denied.contains(&user()) && denied.contains("Give that user the right"), "{denied}");
+        assert!(denied.contains(&user()) && denied.contains("Give that user permission"), "{denied}");
         assert!(explain_unreadable(&ErrorKind::Deadlock.into()).contains("only in the cloud"));
         // ERROR_CRC and EIO.
         let broken = explain_unreadable(&io::Error::from_raw_os_error(if cfg!(windows) { 23 } else { 5 }));

@@ -192,7 +192,7 @@ async fn nonsense_is_refused_and_the_node_goes_on() {
     let answer = rig.ask(&huge).await;
     assert!(answer.starts_with("HTTP/1.1 413"), "{answer}");
     let broke = rig.ask(&rig.good(r#"{"command":"volumes"}"#)).await;
-    assert!(broke.contains("broke off this command"), "{broke}");
+    assert!(broke.contains("interrupted this command"), "{broke}");
     assert!(rig.ask(&rig.good(SHOOTS)).await.contains("done"));
 }
 

@@ -8,10 +8,11 @@ use safelight_common::Notice;
 use safelight_common::units::{about, bytes, counted, moment, number, rfc3339};
 use safelight_library::ingest::card::{CardVerdict, judge};
 use safelight_library::ingest::document::{IngestDoc, IngestSourceDoc};
+use safelight_library::ingest::protect::NOT_SAFE_YET;
 use safelight_library::ingest::{COPIED, PROTECTING};
 use safelight_library::restore::document::FailedFileDoc;
 
-use super::to_do::LEAVE_OUT;
+use super::overview::concerns::LEAVE_OUT;
 use super::working;
 use crate::dashboard::jobs::Begun;
 use crate::dashboard::page::{Page, Shown};
@@ -29,17 +30,27 @@ enum Light {
     On,
 }
 
-pub fn is_first_light(notice: &Notice) -> bool {
+fn is_first_light(notice: &Notice) -> bool {
     notice.code() == COPIED
+}
+
+/// Whether a notice of the import describes the card's state at that time. The page shows its current state instead.
+pub fn is_superseded(notice: &Notice, has_ended: bool) -> bool {
+    let codes = [NOT_SAFE_YET, "card-lacks-originals", "relies-on-silent", "card-damaged"];
+    is_first_light(notice) || (has_ended && codes.contains(&notice.code()))
 }
 
 pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Shown {
     let request = &card.request;
     let paths: Vec<_> = request.paths.iter().map(|path| path.as_path().display().to_string()).collect();
-    let which =
-        format!("From {} into {}, started {}.", paths.join(", "), request.shoot, moment(&rfc3339(begun.at_ms)));
+    let which = format!(
+        "From {} into {}, started {}.",
+        paths.join(", "),
+        request.shoot,
+        moment(&rfc3339(begun.at_ms))
+    );
     if !now.has_ended() {
-        return Ok(under_way(&which, now));
+        return Ok(under_way(&which, card, now));
     }
     if card.was_swapped().await {
         let about = html! { "This page was about the previous card. " a href="/add" { "Add the card in the reader" } "." };
@@ -64,7 +75,7 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
     })
 }
 
-fn under_way(which: &str, now: &JobDoc) -> Markup {
+fn under_way(which: &str, card: &Card, now: &JobDoc) -> Markup {
     let is_copied = now.notices.iter().any(is_first_light);
     let is_read = now.progress.as_ref().is_some_and(|progress| progress.phase == PROTECTING);
     let left = now.seconds_left.filter(|_| is_read).map(|seconds| about(Duration::from_secs(seconds)));
@@ -76,7 +87,7 @@ fn under_way(which: &str, now: &JobDoc) -> Markup {
         (false, true) => (Tone::Risk, "Some files could not be read".into(), Light::Off, Light::Off),
         (false, false) => (Tone::Busy, "It is being imported".into(), Light::Waiting, Light::Off),
     };
-    html! { (answer(tone, "Keep the card.", &state, which)) section.card.stack { (lights(first, second)) (how_far(now)) } }
+    html! { (answer(tone, "Keep the card.", &state, which)) section.card.stack { (lights(card, first, second)) (how_far(now)) } }
 }
 
 fn ended(
@@ -108,7 +119,7 @@ fn ended(
     html! {
         @match (is_whole, is_safe) {
             (true, true) if !card.is_whole => (answer(Tone::Safe, "This folder is", "safe", html! {
-                (about) " " strong { "If this folder is on a card, the card's other files were not checked." }
+                (about) " " strong { "If it is on a card, format that card only if nothing else is on it." }
             })),
             (true, true) => (answer(Tone::Safe, "The card is", "safe to format", about)),
             (true, false) if is_damaged => (answer(Tone::Risk, "Some files look damaged.", "Keep the card", about)),
@@ -116,7 +127,7 @@ fn ended(
             (false, _) => (answer(Tone::Risk, "Some files were not imported.", "Keep the card", about)),
         }
         section.card.stack {
-            (lights(light(is_whole), light(is_safe)))
+            (lights(card, light(is_whole), light(is_safe)))
             @for problem in problems { (paragraph(problem)) }
             @if judged.missing() > 0 {
                 p { (counted(judged.missing(), "file of this card was", "files of this card were")) " deleted from the library since." }
@@ -146,10 +157,14 @@ pub fn failed_files(title: &str, files: &[FailedFileDoc]) -> Markup {
     list(title, files, |file| noted(&file.path, &file.error))
 }
 
-fn lights(first: Light, second: Light) -> Markup {
+fn lights(card: &Card, first: Light, second: Light) -> Markup {
     let lights = [
         (first, "Copied and verified here", "Safelight reads every file back to check it."),
-        (second, "Safe to format the card", "All files have enough backups."),
+        (
+            second,
+            if card.is_whole { "Safe to format the card" } else { "Fully backed up" },
+            "All files have enough backups.",
+        ),
     ];
     html! {
         @for (light, name, about) in lights {

@@ -19,7 +19,7 @@ use safelight_library::folders::alarm::Alarm;
 use safelight_library::folders::export::RestoreFolders;
 use safelight_library::restore::document::EARLIER_VERSIONS;
 
-use super::to_do::{ACCEPT, unreadable};
+use super::overview::concerns::{ACCEPT, unreadable};
 use super::{job, recover, working};
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
@@ -29,7 +29,7 @@ use crate::fields::Fields;
 use crate::frame::Refusal;
 use crate::notice::{advised, paragraph, sentence};
 use crate::picker;
-use crate::widgets::{Tone, answer, files_and_bytes, heading, list, setback};
+use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, list, setback};
 
 const HERE: &str = "/recover/history";
 const BACK: &str = "/recover/history/back";
@@ -41,7 +41,7 @@ pub fn routes() -> Routes {
         Ok(Task::new(
             "Accepting the changes",
             "/",
-            WatchAccept { folder: fields.text("folder"), unreadable: fields.has("unreadable") },
+            WatchAccept { folder: fields.name("folder"), unreadable: fields.has("unreadable") },
         ))
     });
     Router::new()
@@ -66,7 +66,7 @@ async fn folders(page: Page) -> Shown {
         false => "Safelight saves a snapshot each time a folder changes.",
     };
     let body = html! {
-        (heading("Go back to…", about))
+        (heading("Restore a folder", about))
         (job::running(&page))
         (unreadable(&page, &glance.status.unreadable))
         @for one in alarms { (alarm(&page, one)) }
@@ -112,7 +112,7 @@ async fn folders(page: Page) -> Shown {
             }
         }
     };
-    page.show("Go back to…", body)
+    page.show("Restore a folder", body)
 }
 
 fn alarm(page: &Page, alarm: &Alarm) -> Markup {
@@ -138,7 +138,9 @@ pub fn when_and_where(page: &Page, history: &HistoryDoc, only: &str) -> Markup {
         )
     };
     let times = Vec::from_iter(
-        [(String::new(), "The latest backup".to_owned())].into_iter().chain(history.moments.iter().map(words)),
+        [(String::new(), "The latest backup".to_owned())]
+            .into_iter()
+            .chain(history.moments.iter().map(words)),
     );
     let own = protected(page.app())
         .into_iter()
@@ -165,7 +167,7 @@ pub fn when_and_where(page: &Page, history: &HistoryDoc, only: &str) -> Markup {
 
 fn choice(fields: &Fields) -> Result<FolderChoice, Refusal> {
     let as_of = fields.optional("day")?.or(fields.optional("time")?);
-    Ok(FolderChoice { folder: fields.text("of"), from: fields.text("from"), as_of })
+    Ok(FolderChoice { folder: fields.name("of"), from: fields.text("from"), as_of })
 }
 
 fn restore(fields: &Fields) -> Asked {
@@ -191,14 +193,19 @@ fn go_back(fields: &Fields) -> Asked {
     let dry_run = !fields.has("agreed") && (as_of.is_some() || from.is_some());
     let restore = WorkingRestore { first: Vec::new(), only: fields.all("only"), as_of, from, dry_run };
     let (request, asked) = (
-        Working { folder: fields.text("watched"), first: Some(WorkingStep::Restore(restore)) },
+        Working { folder: fields.name("watched"), first: Some(WorkingStep::Restore(restore)) },
         fields.clone(),
     );
     Ok(match dry_run {
         true => {
             Task::shown("Comparing the folder", HERE, request, move |done, page| preview(done, page, &asked))
         }
-        false => Task::shown("Putting files back", "/recover", request, filled),
+        false => Task::shown("Putting files back", "/recover", request, move |done, page| {
+            match asked.name("only") {
+                Some(path) if problem(done).is_none() && is_complete(done) => restored(&path, done),
+                _ => filled(done, page),
+            }
+        }),
     })
 }
 
@@ -211,13 +218,14 @@ fn preview(done: &WorkingDoc, page: &Page, asked: &Fields) -> Markup {
     let paths = |title: &str, paths: &[String]| {
         list(&format!("{title} ({})", paths.len()), paths, |path| html! { p { (path) } })
     };
-    let about = "Nothing has changed yet. The current files stay in your backup, or are set aside in the folder.";
+    let about =
+        "Nothing has changed yet. The current files stay in your backup, or are set aside in the folder.";
     html! {
         (heading(format!("Go back to {}?", moment.local()), about))
         @if [&changes.added, &changes.replaced, &changes.removed, &changes.set_aside].iter().all(|list| list.is_empty()) {
             p.card { "No file would change." }
         }
-        (paths("Come back", &changes.added))
+        (paths("Will be restored", &changes.added))
         (paths("Will be replaced by their earlier versions", &changes.replaced))
         (paths("Will be removed from the folder", &changes.removed))
         (paths("Will be set aside, because they are not backed up", &changes.set_aside))
@@ -233,7 +241,7 @@ pub(super) async fn refill(page: Page, fields: Fields) -> Result<Redirect, Refus
         "Putting files back",
         "/",
         Working {
-            folder: fields.text("watched"),
+            folder: fields.name("watched"),
             first: Some(if fields.has("forget") {
                 WorkingStep::ForgetMissing
             } else {
@@ -244,6 +252,18 @@ pub(super) async fn refill(page: Page, fields: Fields) -> Result<Redirect, Refus
     )
     .begin(&page)
     .await
+}
+
+fn is_complete(done: &WorkingDoc) -> bool {
+    done.changes.as_ref().is_none_or(|changes| changes.unavailable.is_empty())
+        && done.copied.iter().all(|copy| copy.not_done.is_empty())
+}
+
+/// The outcome for one file or job.
+fn restored(path: &str, done: &WorkingDoc) -> Markup {
+    let (parent, name) = path.rsplit_once('/').unwrap_or(("", path));
+    let folder = Path::new(&done.folder).join(parent);
+    html! { (answer(Tone::Safe, &format!("{name} is"), "back", format!("It was restored to {}.", folder.display()))) (exceptions(done)) }
 }
 
 pub fn filled(done: &WorkingDoc, _: &Page) -> Markup {
@@ -267,7 +287,7 @@ pub fn exceptions(done: &WorkingDoc) -> Markup {
     let unavailable = done.changes.as_ref().map(|changes| changes.unavailable.as_slice()).unwrap_or_default();
     html! {
         (list("Not restored, because they were deleted from the library", unavailable, |path| html! { p { (path) } }))
-        @for copy in &done.copied { (earlier_versions(&copy.earlier_versions)) (list("Not done", &copy.not_done, |path| html! { p { (path) } })) }
+        @for copy in &done.copied { (earlier_versions(&copy.earlier_versions)) (list("Not restored", &copy.not_done, |path| html! { p { (path) } })) }
         (list("Renamed, because this drive does not allow their names", &done.renamed, |path| html! { p { (path) } }))
         (never_kept(&done.left_out))
     }
@@ -278,7 +298,11 @@ pub fn earlier_versions(paths: &[String]) -> Markup {
 }
 
 pub fn never_kept(paths: &[String]) -> Markup {
-    list("Not backed up, because they are caches, system files or excluded by you", paths, |path| html! { p { (path) } })
+    list(
+        "Not backed up, because they are caches, system files or excluded by you",
+        paths,
+        |path| html! { p { (path) } },
+    )
 }
 
 /// What this computer took over from the studio that it replaces.
@@ -290,7 +314,12 @@ pub fn taken_over(page: &Page) -> Markup {
     done.to_do
         .retain(|advice| advice.steps().all(|step| ![Step::RestoreWorking, Step::History].contains(step)));
     html! {
-        (list(&format!("Taken over from {}", done.studio), &done.taken, |part| paragraph(part)))
-        (list("Not taken over", &done.to_do, |advice| advised(advice, true, false)))
+        @if !done.taken.is_empty() || !done.to_do.is_empty() {
+            (fold("taken-over", "Settings from your old computer", html! {
+                ul.list { @for part in &done.taken { li { (paragraph(part)) } } }
+                @if !done.to_do.is_empty() { h3 { "Not taken over" } }
+                ul.list { @for advice in &done.to_do { li { (advised(advice, true, false)) } } }
+            }))
+        }
     }
 }

@@ -41,19 +41,23 @@ async fn job(page: Page, Path(id): Path<String>) -> Result<Response, Refusal> {
             return Ok(Redirect::to(&begun.way_back()).into_response());
         }
         (View::Back, ..) => {
-            let about = html! { "The " a href="/" { "overview" } " says what." };
+            let about = html! { "The " a href="/" { "overview" } " has the details." };
             answer(Tone::Risk, "Done, but something", "needs you", about)
         }
     };
     // A card's lights go on changing after its job has ended.
     let (runs, is_card) = (!now.has_ended(), matches!(begun.view, View::Card(_)));
-    let notices: Vec<_> =
-        now.notices.iter().filter(|notice| !card::is_first_light(notice)).cloned().collect();
+    let notices: Vec<_> = now
+        .notices
+        .iter()
+        .filter(|notice| !(is_card && card::is_superseded(notice, !runs)))
+        .cloned()
+        .collect();
     let body = html! {
         div #job .parts data-live[runs || is_card]
             data-events=[runs.then(|| format!("/api/v1{}/events", begun.url()))] {
             (story)
-            (list("Along the way", &notices, |notice| html! { div.soft { (paragraph(notice)) } }))
+            (list("Notes", &notices, |notice| html! { div.soft { (paragraph(notice)) } }))
             @if runs { (page.button("Stop", &begun.url(), &[])) } @else { a.button href=(begun.back) { "Close" } }
         }
     };

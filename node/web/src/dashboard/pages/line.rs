@@ -37,13 +37,8 @@ fn put_first(fields: &Fields) -> Asked {
     ))
 }
 
-pub fn resume(page: &Page, status: &StatusDoc) -> Markup {
-    html! {
-        @if let Some(pause) = &status.paused {
-            p { strong { "Copying is paused " (pause.text) "." } " New photos stay on this computer meanwhile." }
-            @if page.may_decide() { (page.button("Resume", "/line/pause", &[("time", "off")])) }
-        }
-    }
+pub fn resume(page: &Page) -> Markup {
+    page.button("Resume", "/line/pause", &[("time", "off")])
 }
 
 /// When a shoot that is on its way will have gone up.
@@ -76,8 +71,8 @@ pub fn transfers(page: &Page, status: &StatusDoc) -> Markup {
                         @match (is_there, begins, transfer.eta_seconds) {
                             (false, ..) => { "continues when it is online" }
                             _ if status.paused.is_some() => { "paused" }
-                            (_, Some(time), Some(seconds)) => { "goes on at " (time) ", done in " (about(Duration::from_secs(seconds))) }
-                            (_, Some(time), _) => { "goes on at " (time) }
+                            (_, Some(time), Some(seconds)) => { "continues at " (time) ", done in " (about(Duration::from_secs(seconds))) }
+                            (_, Some(time), _) => { "continues at " (time) }
                             (.., Some(seconds)) => { (about(Duration::from_secs(seconds))) }
                             _ => { "no estimate yet" }
                         }

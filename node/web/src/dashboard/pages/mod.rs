@@ -3,7 +3,6 @@
 mod activity;
 mod add;
 mod card;
-mod checklist;
 mod history;
 mod job;
 mod line;
@@ -18,7 +17,6 @@ mod room;
 mod settings;
 mod shoot;
 mod shoots;
-mod to_do;
 mod trash;
 mod way_back;
 mod working;
@@ -39,7 +37,7 @@ pub fn routes() -> Routes {
         .route("/", get(overview::overview))
         .route("/shoots", get(shoots::shoots))
         .route("/activity", get(activity::activity))
-        .route(to_do::LEAVE_OUT, act(to_do::leave_out))
+        .route(overview::concerns::LEAVE_OUT, act(overview::concerns::leave_out))
         .route(picker::FOLDERS, get(folders))
         .merge(working::routes())
         .merge(shoot::routes())

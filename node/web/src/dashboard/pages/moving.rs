@@ -6,21 +6,22 @@ use axum::routing::post;
 use maud::{Markup, html};
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::{NodeDoc, NodeState};
+use safelight_commands::overview::summary::Urgency;
 use safelight_commands::retire::Retire;
 use safelight_commands::serving::{facts, folders};
 use safelight_commands::status::MAY_WIPE;
 use safelight_commands::takeover::Takeover;
-use safelight_common::Notice;
 
+use super::overview::top::Entry;
 use super::recovery_plan;
 use crate::dashboard::Routes;
 use crate::dashboard::page::Page;
 use crate::dashboard::task::{Task, act};
 use crate::fields::Fields;
 use crate::frame::Refusal;
-use crate::notice::{advised, paragraph};
-use crate::widgets::{item, list};
 
+/// The code of the warning that asks the old computer to hand over.
+pub const HAND_OVER_STEP: &str = "hand-over";
 const REPLACE: &str = "/recover/replace";
 const HAND_OVER: &str = "/recover/hand-over";
 
@@ -43,32 +44,39 @@ pub fn replace_button(page: &Page, old: &NodeDoc) -> Markup {
     }
 }
 
-pub fn is_step(notice: &Notice) -> bool {
-    ["moving", "hand-over", MAY_WIPE].contains(&notice.code())
+pub fn hand_over_button(page: &Page) -> Markup {
+    page.button("Hand over", HAND_OVER, &[])
 }
 
-/// The next steps of a move. A studio without folders is asked whether it makes one.
-pub fn steps(page: &Page, status: &StatusDoc) -> Markup {
-    let (app, steps) = (page.app(), Vec::from_iter(status.warnings.iter().filter(|notice| is_step(notice))));
-    let is_new =
-        steps.is_empty() && facts::lineage(app.engine()).len() == 1 && folders::protected(app).is_empty();
+/// Asks a studio without folders whether it replaces another.
+pub async fn question(page: &Page, status: &StatusDoc) -> Result<Option<Entry>, Refusal> {
+    let app = page.app();
+    let is_moving =
+        status.warnings.iter().any(|notice| ["moving", HAND_OVER_STEP, MAY_WIPE].contains(&notice.code()));
+    let is_new = !is_moving && facts::lineage(app.engine()).len() == 1 && folders::protected(app).is_empty();
     let is_old = |node: &&NodeDoc| {
         node.role == "studio"
             && node.id != app.me().to_string()
             && matches!(node.state, NodeState::Online | NodeState::Retired)
     };
-    let old = Vec::from_iter(status.nodes.iter().filter(|_| is_new).filter(is_old));
-    html! {
-        @if page.may_decide() {
-            (list("Does this computer replace another?", &old, |node| html! {
-                (item(&node.name, "Take over its folders, drives, buckets, alerts and links.")) (replace_button(page, node))
-            }))
-            (list("Your move to a new computer", &steps, |step| match step.code() {
-                "hand-over" => html! { (paragraph(*step)) (page.button("Hand over", HAND_OVER, &[])) },
-                _ => advised(step, true, false),
-            }))
-        }
+    let old = Vec::from_iter(status.nodes.iter().filter(|_| is_new && page.may_decide()).filter(is_old));
+    if old.is_empty() {
+        return Ok(None);
     }
+    // A studio that has simply joined usually replaces nothing, so there the question gets no large button.
+    let is_expected = folders::may_need_recovery(app).await?;
+    let about = "It then takes over that computer's folders, drives, buckets, alerts and links.";
+    let (action, others) = match old.as_slice() {
+        [only] => (replace_button(page, only), &[][..]),
+        several => (html! {}, several),
+    };
+    Ok(Some(Entry {
+        urgency: if is_expected { Urgency::NextStep } else { Urgency::Note },
+        line: "Does this computer replace another?".into(),
+        hint: Some(about.into()),
+        action,
+        more: html! { p { (about) } @for node in others { (replace_button(page, node)) } },
+    }))
 }
 
 async fn hand_over(page: Page, _fields: Fields) -> Result<Redirect, Refusal> {

@@ -1,12 +1,11 @@
-//! Recover: a guide from what happened to the photos being back, and drills that rehearse it.
+//! Recover: a guide from what happened to the photos being back, and tests of a restore.
 
 use axum::Router;
 use axum::response::Redirect;
 use axum::routing::{get, post};
 use maud::{Markup, html};
 use safelight_commands::kit::WHAT_MUST_SURVIVE;
-use safelight_commands::overview::document::SilentKind;
-use safelight_commands::recover::{much_deleted, notes};
+use safelight_commands::overview::summary::RECOVERY;
 use safelight_commands::{Action, Command};
 use safelight_common::container;
 use safelight_common::units::{counted, number};
@@ -18,25 +17,21 @@ use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::files::Folders;
 
 use super::card::failed_files;
-use super::{checklist, history, job, places, recovery_plan, settings, shoots, way_back, working};
+use super::{history, job, places, recovery_plan, settings, shoots, way_back, working};
 use crate::dashboard::Routes;
-use crate::dashboard::glance::Shoot;
+use crate::dashboard::glance::{Glance, Shoot};
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
 use crate::forms::Form;
 use crate::frame::Refusal;
-use crate::notice::{noted, paragraph, sentence};
+use crate::notice::{noted, sentence};
 use crate::picker;
 use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, item, list};
-
-/// Covers that are shown beside the question what comes first.
-const LATEST_SHOOTS: usize = 8;
 
 pub fn routes() -> Routes {
     Router::new()
         .route("/recover", get(what_happened))
-        .route("/recover/photos", get(what_survives))
         .route("/recover/restore", post(bring_back))
         .route("/recover/drill", act(drill))
 }
@@ -44,19 +39,26 @@ pub fn routes() -> Routes {
 async fn what_happened(page: Page) -> Shown {
     let glance = page.glance().await?;
     let places: Vec<_> = places::names(&glance.status).into_iter().map(|place| (place, place)).collect();
-    let (former, search) = (recovery_plan::form(&page).await?, way_back::search(&page).await?);
+    let search = way_back::search(&page).await?;
     let cases = [
-        ("/recover/history", "A whole folder", "Restore a folder as it was on any earlier day, for example after ransomware."),
-        ("/recover/photos", "Everything", "Restore your whole library, starting with what you need most."),
+        (
+            "/recover/history",
+            "A whole folder",
+            "Restore a folder as it was on any earlier day, for example after ransomware.",
+        ),
+        (recovery_plan::HERE, "Everything", "Restore your whole library, starting with what you need most."),
         ("/trash", "What I deleted in Safelight", "Restore it from the trash."),
         ("/places", "A drive, computer or place is gone", "Report it as lost or stolen."),
     ];
     let body = html! {
         (heading("What do you need back?", "Keep your cards and drives as they are. Restoring never loses a file."))
         (job::running(&page))
-        @if former.0.is_empty() { (recovery_plan::silent_studios(&page, &glance.status)) } @else { (former) }
+        @if let Some(open) = glance.summary.item(RECOVERY) {
+            section.card.stack { p { (sentence(&open.line)) } a.button.main href=(recovery_plan::HERE) { "Open your recovery" } }
+        }
         (search)
         section.cards { @for (path, case, next) in cases { a.card.stack href=(path) { h2 { (case) } small { (next) } } } }
+        @if glance.summary.item(RECOVERY).is_none() { (recovery_plan::silent_studios(&page, &glance.status)) }
         section.card {
             (fold("studio", "If this computer is ever gone", html! {
                 p.soft {
@@ -70,81 +72,46 @@ async fn what_happened(page: Page) -> Shown {
                 p.soft { "Safelight rebuilds photos without that place, and checks that they are identical to the originals." }
                 (form.select("Without", "place", &places, ""))
                 (form.checkbox("Every file, not a sample of 100", "all", "yes", false))
-                button.button.main { "Start the rehearsal" }
+                button.button.main { "Start the test" }
             })))
         }
     };
     page.show("Recover", body)
 }
 
-async fn what_survives(page: Page) -> Shown {
-    let glance = page.glance().await?;
+/// A headline that says whether all shoots can be restored now, and a list of those that cannot.
+pub fn what_survives(glance: &Glance) -> Markup {
     let (readable, waiting): (Vec<&Shoot>, Vec<_>) =
         glance.shoots.iter().partition(|shoot| shoot.doc.readable_now);
-    let covers = shoots::covers(&page, &readable[..readable.len().min(LATEST_SHOOTS)]).await?;
     let docs = || readable.iter().map(|shoot| &shoot.doc);
     let size = files_and_bytes(docs().map(|doc| doc.files).sum(), docs().map(|doc| doc.bytes).sum());
-    let about = format!("Within reach now: {}, {size}.", counted(readable.len() as u64, "shoot", "shoots"));
-    let silent: Vec<_> =
-        glance.status.silent.iter().filter(|silent| silent.kind == SilentKind::Node).collect();
-    let cautions = cautions(&page).await?;
-    let former = recovery_plan::form(&page).await?;
-    // The plan asks about those computers.
-    let silent = if former.0.is_empty() { silent } else { Vec::new() };
-    let content = |form: &Form| {
+    let about = format!("Ready to restore: {}, {size}.", counted(readable.len() as u64, "shoot", "shoots"));
+    html! {
+        @match (readable.len(), waiting.len() as u64) {
+            (0, 0) => (answer(Tone::Quiet, "No shoots were found", "yet", "Turn on the other computers of your library.")),
+            (_, 0) => (answer(Tone::Busy, "Every shoot", "can come back", about)),
+            (_, count) => (answer(Tone::Risk, &counted(count, "shoot is", "shoots are"), "out of reach for now", about)),
+        }
+        (list("Out of reach", &waiting, |shoot| item(shoot.name(), shoot.doc.remedy.as_ref().map(sentence).unwrap_or_default())))
+    }
+}
+
+/// The form that restores the whole library into one folder.
+pub fn copy_form(page: &Page, glance: &Glance, is_main: bool) -> Markup {
+    let fields = |form: &Form| {
         html! {
             h2 { "A copy of everything, in one folder" }
             p.soft { "What do you need first?" }
             div.row { @for label in ["First", "Second", "Third"] { (form.input(label, "first").of_shoots().optional()) } }
             small {
-                "All other shoots follow, newest first. Your folders are restored as they last were, so that \
-                 your editor finds its "
+                "All other shoots follow, newest first. Your folders are restored as they last were, so that your editor finds its "
                 "photos. Photos that were in no folder get one folder for each shoot."
-             }
+            }
             (target(form, None))
-            button.button.main[former.0.is_empty()] { "Bring everything back" }
+            button.button.main[is_main] { "Bring everything back" }
         }
     };
-    let body = html! {
-        div #survives .parts data-live {
-            @match (readable.len(), waiting.len() as u64) {
-                (0, 0) => (answer(Tone::Quiet, "No shoots were found", "yet", "Turn on the other computers of your library.")),
-                (_, 0) => (answer(Tone::Safe, "Every shoot", "can come back", about)),
-                (_, count) => (answer(Tone::Risk, &counted(count, "shoot is", "shoots are"), "out of reach for now", about)),
-            }
-            (cautions)
-            @if former.0.is_empty() { (checklist::old_studio(&page, &glance.status)) }
-            (job::running(&page))
-            (list("Out of reach", &waiting, |shoot| item(shoot.name(), shoot.doc.reason.as_deref().map(sentence).unwrap_or_default())))
-            (list("Not answering", &silent, |one| html! {
-                (item(&one.name, "If it still exists, turn it on. Otherwise report it as lost, so that repairs can begin."))
-                a.button href={ "/places/computer/" (one.id) } { "It is gone" }
-            }))
-        }
-        (former)
-        (history::taken_over(&page))
-        section.card { (page.form("/recover/restore", &content)) (shoots::suggestions(&glance)) }
-        section #look .stack data-live {
-            div.row { h2 { "Browse your shoots meanwhile" } a.end.soft href="/shoots" { "All shoots" } }
-            (covers)
-        }
-    };
-    page.show("Recover", body)
-}
-
-/// What a thief may have done, and what the recovery itself had to say.
-async fn cautions(page: &Page) -> Shown {
-    let deleted = much_deleted(page.app().engine()).await?;
-    Ok(html! {
-        @if let Some(files) = deleted {
-            section.card.stack.risk {
-                h2 { (counted(files, "deleted file is", "deleted files are")) " not among them" }
-                p.soft { "If one of your computers was stolen, report it on the Places page. That undoes the thief's deletions." }
-                div.row { a.button.main href="/places" { "See your places" } a.button href="/trash" { "See the trash" } }
-            }
-        }
-        (list("Notes from the recovery", &notes::recent(page.app().engine()), |note| paragraph(note)))
-    })
+    html! { (page.form("/recover/restore", &fields)) (shoots::suggestions(glance)) }
 }
 
 /// The fields that say where photos go; read by [`everything`].
@@ -152,7 +119,8 @@ pub fn target(form: &Form, shoot: Option<&str>) -> Markup {
     let below = shoot.map(|name| format!("/{}", Folders::default().name(name))).unwrap_or_default();
     // Not in Pictures, where they would be backed up as new work. In a container `~` is the data folder.
     let usual = if container::is_container() { String::new() } else { format!("~/Restored{below}") };
-    let hint = "A folder on the studio computer. Every file is checked, and existing files are not overwritten.";
+    let hint =
+        "A folder on the studio computer. Every file is checked, and existing files are not overwritten.";
     html! {
         (picker::folder(form.input("Into the folder", "folder").value(usual).hint(hint)))
         (form.fold("names", "Rename the files", &|| html! {
@@ -222,7 +190,7 @@ fn drilled(DrillDoc { result: drill, .. }: &DrillDoc, _: &Page) -> Markup {
     let (tone, end) = if drill.passed { (Tone::Safe, "passed") } else { (Tone::Risk, "failed") };
     let tested = counted(drill.files_tested, "file", "files");
     html! {
-        (answer(tone, "The rehearsal", end, format!("{} of {tested} came back without {}.", number(drill.files_passed), drill.without)))
+        (answer(tone, "The restore test", end, format!("{} of {tested} came back without {}.", number(drill.files_passed), drill.without)))
         (list("What went wrong", &drill.failed, |failed| {
             noted(failed.path.as_deref().or(failed.node.as_deref()).unwrap_or("A piece"), &failed.error)
         }))

@@ -62,7 +62,8 @@ fn line(hit: &Hit) -> Markup {
 
 async fn part(page: Page) -> Shown {
     let (query, only) = (&page.query, page.query.exact("only"));
-    let choice = FolderChoice { folder: Some(query.required("of")?), from: query.text("from"), as_of: None };
+    let choice =
+        FolderChoice { folder: Some(query.required_name("of")?), from: query.text("from"), as_of: None };
     let all = page.ask(FolderHistory { choice }).await?.folders;
     let body = html! {
         (heading(only.rsplit('/').next().unwrap_or(only), "Choose the version and the destination. The current file stays in your backup."))

@@ -1,65 +1,77 @@
-//! What there is to do, each thing with its button.
-
-use std::cmp::Reverse;
-use std::collections::BTreeMap;
+//! Gives each item of the status summary its buttons.
 
 use maud::{Markup, html};
-use safelight_commands::overview::document::{SilentDoc, SilentKind};
+use safelight_commands::overview::concerns::{BACKLOG, UNREADABLE};
+use safelight_commands::overview::summary::{Item, PAUSED, RECOVERY, split_first};
 use safelight_commands::watch::WatchLeaveOut;
-use safelight_common::units::{counted, moment, number, short};
-use safelight_common::{Notice, Verdict};
+use safelight_common::Notice;
+use safelight_common::notice::Kind;
+use safelight_common::units::number;
 use safelight_library::backlog::BacklogDoc;
 
-use crate::dashboard::glance::{Glance, Shoot};
+use super::top::Entry;
+use crate::dashboard::glance::Glance;
 use crate::dashboard::page::Page;
+use crate::dashboard::pages::{line, moving, recovery_plan};
 use crate::dashboard::task::{Asked, Task};
 use crate::fields::Fields;
-use crate::notice::{advised, details, paragraph, sentence};
-use crate::widgets::{Tone, item, list};
+use crate::notice::{advised, details, pages_of, paragraph, sentence};
+use crate::widgets::item;
 
-/// Different remedies that are shown.
-const MAX_REMEDIES: usize = 5;
 /// Files and folders that are named as not backed up.
 const MAX_GAPS: usize = 10;
+/// Messages that are shown for one cause.
+const MAX_RELATED: usize = 20;
 
 pub const ACCEPT: &str = "/recover/history/accept";
 pub const LEAVE_OUT: &str = "/settings/folders/leave-out";
 
-pub fn to_do(page: &Page, glance: &Glance) -> Markup {
-    let status = &glance.status;
-    let mut troubled: BTreeMap<_, Vec<&Shoot>> = BTreeMap::new();
-    for shoot in glance.shoots.iter().filter(|shoot| shoot.doc.verdict >= Verdict::AtRisk && !page.is_vault())
-    {
-        troubled.entry((Reverse(shoot.doc.verdict), shoot.doc.remedy.as_deref())).or_default().push(shoot);
-    }
-    let warnings = Vec::from_iter(status.warnings.iter().filter(|notice| !super::moving::is_step(notice)));
-    let failed: Vec<_> = status.drills.iter().filter(|drill| !drill.passed && !page.is_vault()).collect();
-    let is_weaker = |shoot: &&Shoot| shoot.doc.verdict.is_safe() && !shoot.doc.safe_without_silent;
-    let weaker = if page.is_vault() { 0 } else { glance.shoots.iter().filter(is_weaker).count() as u64 };
-    html! {
-        (unreadable(page, &status.unreadable))
-        (not_backed_up(page, &status.not_backed_up))
-        @for alike in troubled.values().take(MAX_REMEDIES) {
-            section.card.stack.risk {
-                h2 { (alike[0].name()) @if alike.len() > 1 { " and " (number(alike.len() as u64 - 1)) " more" } }
-                (why_and_remedy(page, &alike[0].doc.reason, &alike[0].doc.remedy))
-            }
+pub fn entries(page: &Page, glance: &Glance) -> Vec<Entry> {
+    let items = glance.summary.items.iter().filter(|item| !page.is_vault() || !item.is_about_shoots());
+    items.map(|item| entry(page, glance, item)).collect()
+}
+
+fn entry(page: &Page, glance: &Glance, item: &Item) -> Entry {
+    let text = item.text();
+    let mut pages = if page.may_decide() { pages_of(&text) } else { Vec::new() };
+    let action = match item.cause.as_str() {
+        RECOVERY if page.may_decide() => {
+            pages.clear();
+            html! { a.button href=(recovery_plan::HERE) { "Open your recovery" } }
         }
-        @for drill in failed {
-            section.card.stack.risk {
-                h2 { "The last rehearsal without " (drill.without) " failed" }
-                p.soft { (counted(drill.failed, "file or piece was", "files or pieces were")) " bad. Another rehearsal shows whether that is repaired." }
-                @if page.is_owner() { (page.button("Rehearse again", "/recover/drill", &[("place", &drill.without)])) }
-            }
+        PAUSED if page.may_decide() => line::resume(page),
+        UNREADABLE if page.is_owner() => {
+            pages.clear();
+            accept_unreadable(page)
         }
-        @if !status.silent.is_empty() {
-            section.card.stack.hint {
-                ul.list { @for one in &status.silent { li { (silent(page, one)) } } }
-                @if weaker > 0 { p { "If that lasts, " (counted(weaker, "shoot is", "shoots are")) " no longer safe." } }
-            }
+        moving::HAND_OVER_STEP if page.may_decide() => moving::hand_over_button(page),
+        _ if pages.is_empty() => html! {},
+        _ => {
+            let (label, path) = pages.remove(0);
+            html! { a.button href=(path) { (label) } }
         }
-        (list("Needs your attention", &warnings, |warning| advised(warning, page.may_decide(), false)))
-    }
+    };
+    let more = html! {
+        @if item.cause == BACKLOG {
+            (not_backed_up(page, &glance.status.not_backed_up))
+        } @else {
+            @if !item.advice.is_empty() { p { (sentence(&item.advice)) } }
+            (details(&text, page.may_decide()))
+            @for (label, path) in pages { a.button href=(path) { (label) } }
+        }
+        @for related in item.related.iter().take(MAX_RELATED) { (advised(related, page.may_decide() && item.cause != RECOVERY, false)) }
+        @if item.related.len() > MAX_RELATED { p.soft { "and " (item.related.len() - MAX_RELATED) " more" } }
+    };
+    Entry { urgency: item.urgency, line: sentence(&item.line), hint: hint(&item.advice), action, more }
+}
+
+/// The first sentence of the advice, unless it only leads up to a command. The button replaces such a sentence.
+fn hint(advice: &Notice) -> Option<String> {
+    let (first, _) = split_first(advice);
+    let has_command =
+        first.parts().iter().any(|(kind, text)| matches!(kind, Kind::Step(_)) && !text.is_empty());
+    let is_lead_in = has_command && ["To ", "If "].iter().any(|start| first.starts_with(start));
+    (!first.is_empty() && !is_lead_in).then(|| sentence(&first))
 }
 
 pub fn unreadable(page: &Page, all: &[Notice]) -> Markup {
@@ -68,39 +80,38 @@ pub fn unreadable(page: &Page, all: &[Notice]) -> Markup {
             section.card.stack.risk {
                 h2 { "Could not be read" }
                 ul.list { @for what in all { li { (paragraph(what)) } } }
-                @if page.is_owner() { (page.button("I have checked the settings: go on", ACCEPT, &[("unreadable", "on")])) }
+                @if page.is_owner() { (accept_unreadable(page)) }
             }
         }
     }
 }
 
+fn accept_unreadable(page: &Page) -> Markup {
+    page.button("I have checked the settings", ACCEPT, &[("unreadable", "on")])
+}
+
 fn not_backed_up(page: &Page, backlog: &BacklogDoc) -> Markup {
-    let told = &backlog.named[..backlog.named.len().min(MAX_GAPS)];
-    let more = backlog.files - told.iter().map(|gap| gap.files).sum::<u64>();
+    let named = &backlog.named[..backlog.named.len().min(MAX_GAPS)];
+    let more = backlog.files.saturating_sub(named.iter().map(|gap| gap.files).sum());
     html! {
-        @if backlog.files > 0 {
-            section.card.stack.(if backlog.files > backlog.under_way { Tone::Risk } else { Tone::Busy }) {
-                h2 { "Not backed up" }
-                ul.list {
-                    @for gap in told {
-                        li {
-                            (item(&gap.path, html! { @if gap.files > 1 { (number(gap.files)) " files. " } (sentence(&gap.reason)) }))
-                            (details(&gap.reason, false))
-                            @if page.is_owner() && gap.reason.code() == "original-damaged" { a.button.main href="/recover/history" { "Repair it" } }
-                            @if page.is_owner() { (page.button("Leave out", LEAVE_OUT, &[("path", &gap.path)])) }
-                        }
-                    }
-                    @if more > 0 { li.soft { "and " (number(more)) " more" } }
+        p { "Keep the originals until these are backed up." }
+        ul.list {
+            @for gap in named {
+                li {
+                    (item(&gap.path, html! { @if gap.files > 1 { (number(gap.files)) " files. " } (sentence(&gap.reason)) }))
+                    (details(&gap.reason, false))
+                    @if page.is_owner() && gap.reason.code() == "original-damaged" { a.button href="/recover/history" { "Repair it" } }
+                    @if page.is_owner() { (page.button("Leave out", LEAVE_OUT, &[("path", &gap.path)])) }
                 }
-                @if page.is_owner() && backlog.named.len() > 1 { (page.button("Leave all of these out", LEAVE_OUT, &[])) }
             }
+            @if more > 0 { li.soft { "and " (number(more)) " more" } }
         }
-        @if backlog.left_out > 0 { small { (counted(backlog.left_out, "file or folder is", "files or folders are")) " not backed up, as you chose." } }
+        @if page.is_owner() && backlog.named.len() > 1 { (page.button("Leave all of these out", LEAVE_OUT, &[])) }
     }
 }
 
 pub fn leave_out(fields: &Fields) -> Asked {
-    let paths = fields.has("path").then(|| fields.exact("path").to_owned()).into_iter().collect();
+    let paths = Vec::from_iter(fields.name("path"));
     let card_import = fields.exact("import").parse().ok();
     Ok(Task::new("Leaving files out", "/", WatchLeaveOut { paths, card_import }))
 }
@@ -109,25 +120,6 @@ pub fn why_and_remedy(page: &Page, reason: &Option<String>, remedy: &Option<Noti
     html! {
         @if let Some(reason) = reason { p.soft { (sentence(reason)) } }
         @if let Some(remedy) = remedy { (advised(remedy, page.may_decide(), true)) }
-    }
-}
-
-fn silent(page: &Page, silent: &SilentDoc) -> Markup {
-    let (kind, advice) = match silent.kind {
-        SilentKind::Node => ("computer", "Check that it is on and connected."),
-        SilentKind::Volume => ("drive", "Check that it is plugged in."),
-    };
-    let since =
-        silent.since.as_deref().map(|at| format!("No answer since {}. ", moment(at))).unwrap_or_default();
-    // One that has never run has no name but its id.
-    let name = if silent.name == short(&silent.id) {
-        format!("The computer at {}", silent.site)
-    } else {
-        silent.name.clone()
-    };
-    html! {
-        (item(format!("{name} does not answer"), since + advice))
-        @if page.may_decide() { a.button href={ "/places/" (kind) "/" (silent.id) } { "What can I do?" } }
     }
 }
 
@@ -140,13 +132,11 @@ mod tests {
     #[test]
     fn every_button_leads_to_a_page() {
         let routes = format!("{:?}", crate::dashboard::pages::routes());
+        let folds = concat!(include_str!("../places/mod.rs"), include_str!("../recover.rs"));
         for (_, address) in Step::examples("x").iter().filter_map(page_of) {
             let (path, fold) = address.split_once('#').unwrap_or((address, ""));
             assert!(routes.contains(&format!("{path:?}")), "{address} is not in {routes}");
-            assert!(
-                fold.is_empty() || include_str!("places/mod.rs").contains(&format!("fold({fold:?}")),
-                "{address}"
-            );
+            assert!(fold.is_empty() || folds.contains(&format!("fold({fold:?}")), "{address}");
         }
     }
 }

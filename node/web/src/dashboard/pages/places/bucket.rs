@@ -39,7 +39,7 @@ pub fn routes() -> Routes {
 pub fn offer() -> Markup {
     html! {
         div.card.stack {
-            h2 { "A storage bucket" }
+            h2 { "Cloud storage" }
             p.soft { "Cloud storage at Backblaze B2, Wasabi, Cloudflare R2, Hetzner or Amazon S3. You need no second computer." }
             a.button href="/places/bucket" { "Add a bucket" }
         }
@@ -66,15 +66,15 @@ async fn new(page: Page) -> Shown {
     let fields = |form: &Form| {
         html! {
             (bucket_access(form, &Fields::default(), false))
-            div.row { (form.input("Place", "place").value("cloud")) (form.input("Storage limit, such as 2TB", "capacity")) }
+            (form.input("Storage limit, such as 2TB", "capacity").hint("Safelight never stores more than this. You pay only for what it uses."))
             @if page.is_vault() { (form.input("Invite", "invite").hint("Create an invite for a friend on the studio's Places page.")) }
             (choices(form, &BucketDoc::default()))
-            (form.fold("more", "Name and region", &|| html! { div.row { (form.input("Name", "name").optional()) (form.input("Region", "region").optional()) } }))
+            (form.fold("more", "Advanced", &|| html! { div.row { (form.input("Place", "place").value("cloud")) (form.input("Name", "name").optional()) (form.input("Region", "region").optional()) } }))
             button.button.main { "Test and add the bucket" }
         }
     };
     let about = "At your provider, create a private bucket and keys for it. Your photos are encrypted, so the provider cannot see them.";
-    page.show("Add a bucket", html! { (heading("Add a bucket", about)) section.card.narrow { (page.form("/places/bucket", &fields)) } })
+    page.show("Add a bucket", html! { (heading("Add a bucket", about)) section.card.narrow { (page.form("/places/bucket", &fields)) } p { a href="/" { "Do this later" } } })
 }
 
 /// What is not ticked is left as it is.
@@ -100,14 +100,14 @@ fn add(fields: &Fields) -> Asked {
         invite,
         terms: terms(fields)?,
     };
-    Ok(Task::shown("Adding a bucket", "/places", request, |done: &BucketsDoc, page| {
+    Ok(Task::shown("Adding a bucket", "/", request, |done: &BucketsDoc, page| {
         html! {
             @for bucket in &done.buckets {
-                (answer(Tone::Safe, &bucket.name, "was added as an off-site place", format!("Photos are copied there while this computer is on. {}", bucket.about_lock())))
+                (answer(Tone::Busy, &bucket.name, "is now your off-site copy", format!("Photos are copied there while this computer is on. {}", bucket.about_lock())))
             }
-            section.card.stack.hint {
+            section.card.stack {
                 p { "After a fire you need the bucket's address and keys. Keep them with your 24 words, away from this computer." }
-                @if page.may_decide() { a.button.main href="/settings/phrase" { "Make a new recovery kit" } }
+                @if page.may_decide() { a.button.main href="/settings/phrase#kit" { "Make the recovery kit" } }
             }
         }
     }))
@@ -121,7 +121,7 @@ async fn one(page: Page, Path(id): Path<String>) -> Shown {
         (heading(&bucket.name, html! { (bucket.about_alone()) " " (bucket.about_lock()) }))
         @if let Some(trouble) = bucket.trouble() { section.card.stack.hint { (advised(&trouble, page.may_decide(), false)) } }
         section.card.stack {
-            p { "Its place is " (bucket.site) ", and " (bucket.tender) " looks after it." }
+            p { "Its place is " (bucket.site) ", and " (bucket.tender) " manages it." }
             p { code { (bucket.address) } }
             @if bucket.tended_here && page.is_owner() { (page.button("Check it now", "/places/bucket-check", &[])) }
         }

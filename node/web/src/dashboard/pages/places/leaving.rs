@@ -120,7 +120,7 @@ async fn stolen(page: Page) -> Shown {
             }
             @if removal.undeleted > 0 { (form.checkbox("I deleted photos there myself. Keep them deleted", "deleted", "yes", false)) }
             @if removal.needs_phrase { (form.phrase("")) }
-            div.row { button.button.risk { "Shut it out for good" } a.button href="/places" { "Cancel" } }
+            div.row { button.button.risk { "Remove it for good" } a.button href="/places" { "Cancel" } }
         }
     };
     page.show(&title, html! { (consequences(&title, &removal)) (page.form("/places/stolen", &confirm)) })
@@ -159,7 +159,7 @@ fn shut_out(fields: &Fields) -> Asked {
         strangers: fields.all("stranger"),
         keep_deleted: fields.has("deleted"),
     };
-    Ok(Task::shown("Shutting a computer out", "/places", request, |done: &RemovalDoc, _| {
-        consequences(&format!("{} is shut out", done.removed.name), done)
+    Ok(Task::shown("Removing a computer", "/places", request, |done: &RemovalDoc, _| {
+        consequences(&format!("{} was removed", done.removed.name), done)
     }))
 }

@@ -72,7 +72,7 @@ async fn computer(page: Page, Path(id): Path<String>) -> Shown {
                 (retire(&query))
                 @if is_other {
                     (lose(&query))
-                    (case(format!("/places/stolen?{query}"), "Report it stolen", "Shut it out of your library for good."))
+                    (case(format!("/places/stolen?{query}"), "Report it stolen", "Remove it from your library, and block it for good."))
                 }
             }
         }

@@ -9,6 +9,7 @@ pub mod own;
 mod questions;
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use axum::Router;
 use axum::routing::get;
@@ -24,6 +25,7 @@ use safelight_commands::verify::Verify;
 use safelight_commands::verify::document::VerifyDoc;
 use safelight_commands::volume::add::VolumeAdd;
 use safelight_common::units::{age, bytes, counted, number};
+use safelight_library::remedy::drive_label;
 
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
@@ -77,6 +79,10 @@ pub fn drive_name(drive: &VolumeDoc) -> String {
     if let (Some(name), Some(_)) = (&drive.node_name, &drive.bucket) {
         return format!("Bucket {name}");
     }
+    // The name of a drive with a label is that label.
+    if drive.path.as_ref().and_then(|path| drive_label(Path::new(path))).as_ref() == Some(&drive.name) {
+        return drive.name.clone();
+    }
     let kind = match drive.media.as_str() {
         "ssd" => "SSD",
         "hdd" => "Hard disk",
@@ -96,7 +102,8 @@ fn drive_state(drive: &VolumeDoc) -> (Tone, &'static str) {
         VolumeState::Ok => (Tone::Safe, "working"),
         VolumeState::Full => (Tone::Risk, "full"),
         VolumeState::ReadOnly => (Tone::Risk, "read-only"),
-        VolumeState::Unavailable => (Tone::Risk, "not answering"),
+        VolumeState::Unavailable if drive.bucket.is_some() => (Tone::Quiet, "offline"),
+        VolumeState::Unavailable => (Tone::Quiet, "unplugged"),
         VolumeState::Lost => (Tone::Quiet, "lost"),
         VolumeState::Leaving => (Tone::Busy, "being emptied"),
         VolumeState::Retired => (Tone::Quiet, "no longer needed"),
@@ -107,10 +114,10 @@ fn computer_state(node: &NodeDoc) -> (Tone, &'static str) {
     match node.state {
         NodeState::Online if node.leaving => (Tone::Busy, "being emptied"),
         NodeState::Online => (Tone::Safe, "online"),
-        NodeState::Away | NodeState::Unseen => (Tone::Risk, "not answering"),
+        NodeState::Away | NodeState::Unseen => (Tone::Quiet, "offline"),
         NodeState::Lost => (Tone::Quiet, "lost"),
         NodeState::Retired => (Tone::Quiet, "no longer needed"),
-        NodeState::Removed => (Tone::Quiet, "shut out"),
+        NodeState::Removed => (Tone::Quiet, "removed"),
     }
 }
 
@@ -173,13 +180,17 @@ async fn places(page: Page) -> Shown {
         .nodes
         .iter()
         .filter(|node| status.bucket_of(node).is_none())
+        .filter(|node| matches!(node.state, NodeState::Lost | NodeState::Retired | NodeState::Removed))
         .map(|node| (node.name.clone(), computer_state(node), "computer", &node.id));
     let kind = |drive: &VolumeDoc| {
         if status.buckets.iter().any(|bucket| bucket.volume == drive.id) { "bucket" } else { "drive" }
     };
-    let drives =
-        status.volumes.iter().map(|drive| (drive_name(drive), drive_state(drive), kind(drive), &drive.id));
-    let gone: Vec<_> = computers.chain(drives).filter(|(_, (tone, _), ..)| *tone == Tone::Quiet).collect();
+    let drives = status
+        .volumes
+        .iter()
+        .filter(|drive| matches!(drive.state, VolumeState::Lost | VolumeState::Retired))
+        .map(|drive| (drive_name(drive), drive_state(drive), kind(drive), &drive.id));
+    let gone: Vec<_> = computers.chain(drives).collect();
     let offered = if page.is_owner() { Some(own::offered(&page, status).await) } else { None };
     let open_questions = facts::questions(page.app().engine(), status.verdict).await?;
     let body = html! {
@@ -276,7 +287,7 @@ fn add_drive(fields: &Fields) -> Asked {
 
 fn verified(done: &VerifyDoc, _: &Page) -> Markup {
     let is_well = done.bad.is_empty() && done.missing == 0 && done.unverified.is_empty();
-    let (tone, state) = if is_well { (Tone::Safe, "are sound") } else { (Tone::Risk, "need a look") };
+    let (tone, state) = if is_well { (Tone::Safe, "are healthy") } else { (Tone::Risk, "need attention") };
     let about = html! {
         "Read: " (counted(done.shards, "piece", "pieces")) ", " (bytes(done.bytes)) "."
         @if !is_well { " Damaged: " (done.bad.len()) ". Repaired: " (number(done.repaired)) ". Still missing: " (number(done.missing)) "." }

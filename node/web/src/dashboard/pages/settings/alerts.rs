@@ -93,8 +93,7 @@ async fn alerts(page: Page) -> Shown {
 }
 
 fn own_certificate(form: &Form, kind: &str) -> Markup {
-    let hint =
-        "Paste the text that begins with BEGIN CERTIFICATE. This is needed only for a self-signed certificate.";
+    let hint = "Paste the text that begins with BEGIN CERTIFICATE. This is needed only for a self-signed certificate.";
     form.fold(
         &format!("{kind}-certificate"),
         "The server is my own",

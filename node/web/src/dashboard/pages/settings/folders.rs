@@ -80,7 +80,7 @@ fn phones(page: &Page, all: &LandingsDoc) -> Markup {
 }
 
 fn change_landing(fields: &Fields) -> Asked {
-    if let Some(folder) = fields.text("remove") {
+    if let Some(folder) = fields.name("remove") {
         return Ok(Task::new("Removing a phone folder", HERE, LandingRemove { folder }));
     }
     let (folder, shoot) = (fields.required("name")?, fields.required("shoot")?);

@@ -28,8 +28,8 @@ use safelight_proto::catalog::Marks;
 
 use self::search::Search;
 use self::sheet::{PHOTOS_ON_A_PAGE, sheet};
+use super::overview::concerns::why_and_remedy;
 use super::shoots::paged;
-use super::to_do::why_and_remedy;
 use crate::assets::{CSS, SCRIPT, asset};
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};

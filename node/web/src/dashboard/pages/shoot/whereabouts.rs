@@ -29,7 +29,7 @@ pub async fn drawing(page: &Page, view: &ShootView, shoot: &ShootDoc, status: &S
                     div.pieces.quiet[is_silent] {
                         @for square in 0..SQUARES { i.held[f64::from(square) + 0.5 < share * f64::from(SQUARES)] {} }
                     }
-                    small { (places::drive_name(drive)) ": " (format!("{:.0} %", share * 100.0)) @if is_silent { ", not answering" } }
+                    small { (places::drive_name(drive)) ": " (format!("{:.0} %", share * 100.0)) @if is_silent { ", not connected" } }
                 }
             }
         }

@@ -1,0 +1,82 @@
+//! One neutral line for each unplugged drive and offline computer.
+
+use std::path::Path;
+
+use safelight_common::units::{moment, rfc3339, short};
+use safelight_common::{Notice, Step};
+use safelight_library::remedy::drive_label;
+
+use super::{Circumstances, Item, RECOVERY, Urgency};
+use crate::overview::concerns::RelianceKind;
+use crate::overview::document::{SilentDoc, SilentKind, StatusDoc};
+
+const ABSENT: &str = "absent";
+
+pub(super) fn add(status: &StatusDoc, circumstances: &Circumstances, items: &mut Vec<Item>) {
+    let now = rfc3339(circumstances.now_ms);
+    let mut absent = Vec::new();
+    for silent in &status.silent {
+        let step = if silent.kind == SilentKind::Node { Step::Nodes } else { Step::Volumes };
+        let item =
+            Item::new(ABSENT, Urgency::Note, line(status, silent, &now), &Notice::default().offering(step));
+        let is_former = circumstances.former_studios.contains(&silent.id);
+        let explains = |other: &&mut Item| {
+            (is_former && other.cause == RECOVERY)
+                || (other.urgency <= Urgency::Progress && names(&other.text(), &silent.name))
+        };
+        match items.iter_mut().find(explains) {
+            Some(other) => other.related.push(item.line),
+            None => absent.push(item),
+        }
+    }
+    for folder in status.relies_on.iter().filter(|reliance| reliance.kind == RelianceKind::Folder) {
+        let name =
+            drive_label(Path::new(&folder.name)).unwrap_or_else(|| format!("The drive with {}", folder.name));
+        let is_named = absent.iter().any(|item| item.line.starts_with(&format!("{name} is unplugged")));
+        if !is_named {
+            absent.push(Item::new(
+                ABSENT,
+                Urgency::Note,
+                unplugged(&name, &folder.until),
+                &Notice::default(),
+            ));
+        }
+    }
+    // They come before the other notes.
+    items.splice(..0, absent);
+}
+
+/// Whether `text` has `name` as a whole word.
+fn names(text: &str, name: &str) -> bool {
+    text.match_indices(name).any(|(at, _)| {
+        !text[..at].ends_with(char::is_alphanumeric)
+            && !text[at + name.len()..].starts_with(char::is_alphanumeric)
+    })
+}
+
+fn line(status: &StatusDoc, silent: &SilentDoc, now: &str) -> String {
+    // A computer that has never run has no name but its id.
+    let name = if silent.name == short(&silent.id) {
+        format!("The computer at {}", silent.site)
+    } else {
+        silent.name.clone()
+    };
+    let is_bucket = status.buckets.iter().any(|bucket| [&bucket.node, &bucket.volume].contains(&&silent.id));
+    let is_drive = silent.kind == SilentKind::Volume && !is_bucket;
+    let state = if is_drive { "unplugged" } else { "offline" };
+    match (&silent.counts_until, &silent.since) {
+        _ if !silent.answered_ever => format!("{name} has not connected to this computer yet."),
+        // Times in RFC 3339 and UTC sort like their text.
+        (Some(until), _) if until.as_str() > now && is_drive => unplugged(&name, until),
+        (Some(until), _) if until.as_str() > now => {
+            format!("{name} is offline. It needs to be online by {}.", moment(until))
+        }
+        (Some(_), _) => format!("{name} is {state}, and no longer counts as a backup."),
+        (None, Some(since)) => format!("{name} has been {state} since {}.", moment(since)),
+        (None, None) => format!("{name} is {state}."),
+    }
+}
+
+fn unplugged(name: &str, until: &str) -> String {
+    format!("{name} is unplugged. Plug it in by {}.", moment(until))
+}
