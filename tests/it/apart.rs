@@ -252,7 +252,7 @@ fn what_the_studio_took_in_by_any_way_cannot_be_refused() {
         if left.is_empty() { Ok(()) } else { Err(format!("{left:?} can be refused")) }
     });
     for (_, shoot) in parcels {
-        cluster.ask("studio", &words!["inbox", "refuse", shoot]).refused(&["nothing of"]);
+        cluster.ask("studio", &words!["inbox", "refuse", shoot]).refused(&["has no photos of"]);
         assert_eq!(paths(&cluster, shoot), ["A.CR3"]);
     }
 }

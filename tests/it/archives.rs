@@ -60,7 +60,7 @@ fn photos_at_every_level_become_shoots_and_the_rest_is_left_out_by_a_rule() {
     cluster.ask("studio", &words!["delete", "14 Jones"]).done();
     edit_keeping_date(&archive.join("a.NEF"), "rated");
     let said = text(&cluster, &words!["ingest", archive, "--shoot-per-folder"]);
-    let sum = "10 files found: 1 stored, 4 in the library already, 5 left out (4 used by the operating system; 1 that you deleted";
+    let sum = "10 files found: 1 stored, 4 in the library already, 5 left out (1 that you deleted from the library; 4 used by the operating system)";
     assert!(said.contains(sum), "{said}");
     let as_one = cluster.ask("studio", &words!["ingest", archive, "--shoot", "All"]).done();
     assert_eq!(tally(&as_one), [2, 5, 3, 0], "of a card the bin is taken, too");

@@ -61,7 +61,7 @@ fn the_page_turns_green_by_itself_after_a_rename() {
     until("<noscript><meta http-equiv=\"refresh\" content=\"60\">");
     cluster.ask("studio", &words!["shoot", "rename", "Smiht", "Smith"]).done();
     cluster.join("friend", &["nas"]);
-    until("format the card: yes");
+    until("Fully backed up: yes");
     cluster.ask("studio", &words!["delete", "Smith", "card0.NEF"]).done();
     until("1 file of this card was deleted");
 }

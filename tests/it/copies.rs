@@ -78,7 +78,7 @@ fn waits_in_a_container(cluster: &Cluster, node: &str) {
     let mut first = Command::new("unshare");
     first.args(alone).arg(plain.get_program()).args(plain.get_args()).env("HOME", "/nonexistent");
     let mut job = Job::spawn(&cluster.place("logs"), first);
-    until("it says why it waits", || job.said().contains("this container stays up"));
+    until("it says why it waits", || job.said().contains("This container stays up"));
     assert!(job.said().contains("keep only one of the two"), "{}", job.said());
     thread::sleep(10 * PAUSE);
     assert!(!job.has_ended(), "{}", job.said());
@@ -170,7 +170,7 @@ fn a_new_key_shuts_a_copied_home_out_and_the_studio_stays() {
 
     cluster.start("copy");
     cluster
-        .until("copy", "it knows that it was removed", |status| warns(status, "THIS COMPUTER WAS REMOVED"));
+        .until("copy", "it knows that it was removed", |status| warns(status, "This computer was removed"));
     cluster.until_online("studio", 3);
     cluster.until_safe("studio", "Smith");
 
@@ -218,5 +218,5 @@ fn a_home_that_is_synced_is_told_of() {
     fs::create_dir(cluster.home("studio").join(".stfolder")).expect("a mark");
     cluster.start("studio");
     let status = cluster.status("studio");
-    assert!(warns(&status, "a folder that Syncthing syncs") && warns(&status, "Its key "), "{status}");
+    assert!(warns(&status, "which Syncthing syncs") && warns(&status, "Its key "), "{status}");
 }

@@ -132,7 +132,7 @@ fn a_deleted_shoot_can_be_taken_back_and_then_goes_from_every_drive() {
     until_gone(&cluster, &NODES, &on_disk);
     until_trash(&cluster, "studio", true);
     assert_eq!(cluster.status("studio")["verdict"], "safe");
-    cluster.ask("studio", &words!["undelete", "Smith"]).refused(&["erased for good"]);
+    cluster.ask("studio", &words!["undelete", "Smith"]).refused(&["erased permanently"]);
     restored(&cluster, "Jones", "jones", &jones);
 
     // The same card once more: stored anew, every file of it.

@@ -64,7 +64,7 @@ fn files_are_found_by_what_people_remember() {
 fn a_name_that_may_mean_another_shoot_is_asked_about() {
     let cluster = two_shoots();
     cluster.ask("studio", &words!["files", "muller"]).refused(&["'Müller portraits' or 'Müller wedding'"]);
-    cluster.ask("studio", &words!["delete", "wedding"]).refused(&["Do you mean 'Müller wedding'"]);
+    cluster.ask("studio", &words!["delete", "wedding"]).refused(&["Did you mean 'Müller wedding'"]);
     let mut terminal = Terminal::start(&cluster.home("studio"), &words!["files", "muller"]);
     terminal.until("Which shoot");
     terminal.enter("2");

@@ -65,7 +65,7 @@ fn a_person_types_the_phrase_and_it_does_not_show() {
     let begin =
         || Terminal::start(&cluster.home("studio"), &words!["kit", "--phrase-file", "-", "--out", page]);
     let mut terminal = begin();
-    terminal.until("They do not show");
+    terminal.until("They are not shown");
     terminal.enter(first);
     terminal.until("12 of 24 words");
     terminal.enter(last);
@@ -80,7 +80,7 @@ fn a_person_types_the_phrase_and_it_does_not_show() {
 
     // Ctrl-C ends it, and nothing comes of it.
     let mut terminal = begin();
-    terminal.until("They do not show");
+    terminal.until("They are not shown");
     terminal.enter("\u{3}");
     let (exit, screen) = terminal.finish();
     assert!(exit == Some(1) && screen.contains("nothing was changed"), "{screen}");

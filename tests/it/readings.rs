@@ -109,7 +109,7 @@ fn the_page_of_an_earlier_card_accepts_that_card_and_not_the_last_one() {
     let (_, field) = page.split_once(r#"name="import" value=""#).expect("the button names the card");
     let (import, _) = field.split_once('"').expect("an attribute");
     owner.post("/settings/folders/leave-out", &[("path", path), ("import", import)]);
-    page_with(&first, "format the card: yes");
+    page_with(&first, "Fully backed up: yes");
     page_with(&second, "Accept the damaged files");
 }
 
@@ -130,14 +130,14 @@ fn page_and_alert_wait_until_a_damaged_file_is_accepted() {
         });
     };
     until("Accept the damaged files");
-    until("format the card: not yet");
+    until("Fully backed up: not yet");
     (3..=5).for_each(|number| give(&other, &format!("{number}.JPG"), &photo(number)));
     cluster.ingest("studio", &other, "Jones");
     hook.until("the sound card", |arrived| arrived.body.contains("(3 files) is SAFE"));
     assert!(!hook.arrived().iter().any(|arrived| arrived.body.contains("(2 files) is SAFE")));
 
     cluster.ask("studio", &words!["watch", "leave-out", card]).done();
-    until("format the card: yes");
+    until("Fully backed up: yes");
     hook.until("the accepted card", |arrived| arrived.body.contains("(2 files) is SAFE"));
 }
 

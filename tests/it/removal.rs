@@ -20,7 +20,7 @@ fn knows_that_it_was_removed(status: &Value) -> bool {
     let warnings = status["warnings"].as_array().expect("warnings");
     warnings
         .iter()
-        .any(|warning| warning.as_str().is_some_and(|text| text.contains("THIS COMPUTER WAS REMOVED")))
+        .any(|warning| warning.as_str().is_some_and(|text| text.contains("This computer was removed")))
 }
 
 /// Neither the removed node nor any volume of its is known at `node`.
@@ -289,7 +289,7 @@ fn people_are_shown_what_it_means_and_asked() {
     let begin = || Terminal::start(&cluster.home("studio"), &words!["remove", "friend"]);
     let mut terminal = begin();
     terminal.until("Removing friend at friend");
-    terminal.until("which it cannot read");
+    terminal.until("but not read them");
     terminal.until("Remove friend at friend?");
     terminal.enter("n");
     let (exit, screen) = terminal.finish();
@@ -309,7 +309,7 @@ fn people_are_shown_what_it_means_and_asked() {
     terminal.until("read the photos on its drives");
     terminal.until("[y/N]");
     terminal.enter("y");
-    terminal.until("Type its 24 words");
+    terminal.until("Type your 24 words");
     terminal.enter(phrase.trim());
     let (exit, screen) = terminal.finish();
     assert!(exit == Some(0) && screen.contains("is removed"), "{screen}");

@@ -113,7 +113,7 @@ fn a_phrase_is_shown_to_a_person_and_to_no_log() {
     assert!(reply.out.is_empty() && reply.err.contains("--phrase-out FILE"), "{reply:#?}");
     assert!(!home.exists() && !cluster.volume("a", "hdd").exists());
     let terminal = Terminal::start(&home, &init);
-    terminal.until("Write it on paper");
+    terminal.until("write them on paper");
     drop(terminal);
     assert!(!home.exists(), "nothing is made before the words were checked back");
 }

@@ -43,7 +43,7 @@ fn a_person_is_asked_and_joins() {
     terminal.enter("laptop");
     terminal.until("Where is it?");
     terminal.enter("home");
-    terminal.until("Which drives are to keep photos?");
+    terminal.until("Which drives should hold the backup?");
     terminal.until("another folder:");
     terminal.enter(&format!("'{}'", cluster.place("my drive").display()));
     terminal.until("This computer belongs to the library now.");

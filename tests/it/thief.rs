@@ -111,7 +111,7 @@ fn undo_a_theft(before: &[&str], after: &[&str]) {
     let shut_out = |cluster: &Cluster, vaults: &[&str]| {
         for vault in vaults {
             cluster.ask("studio", &words!["remove", vault]).done();
-            cluster.until(vault, "it was shut out", |status| warns(status, "THIS COMPUTER WAS REMOVED"));
+            cluster.until(vault, "it was shut out", |status| warns(status, "This computer was removed"));
         }
     };
     let (mut cluster, compare) = three_sites_with_a_wedding("1s");
@@ -158,7 +158,7 @@ fn everything_comes_back_at_the_first_try_after_a_thief_has_removed_both_vaults(
     // Only the friend itself learns of the second removal.
     for vault in ["cloud", "friend"] {
         cluster.ask("studio", &words!["remove", vault]).done();
-        cluster.until(vault, "it was shut out", |status| warns(status, "THIS COMPUTER WAS REMOVED"));
+        cluster.until(vault, "it was shut out", |status| warns(status, "This computer was removed"));
     }
     cluster.stop("studio");
     cluster.ask("new", &recover).done();

@@ -31,7 +31,7 @@ fn what_is_wrong_is_said_in_plain_words_and_nothing_is_added() {
             "spending cap",
         ),
         ("PUT", || Fault::Refuse(403, "AccessDenied", KEY_ID), "does not let these keys write"),
-        ("GET /probes/", || Fault::Flip, "other bytes"),
+        ("GET /probes/", || Fault::Flip, "different data"),
         ("versions", || Fault::Replace("STANDARD", "GLACIER"), "archive storage"),
         ("GET", || Fault::Replace("Date: ", "Date: Mon, 01 Jan 2024 00:00:00 GMT\r\nOld: "), "clocks"),
         ("GET", || Fault::Replace("ListVersionsResult", "html"), "not an S3 bucket"),

@@ -149,8 +149,9 @@ fn bytes_that_stay_wrong_are_replaced_but_not_for_ever() {
 
     server.proxy.set(|line| has(line, "GET .shard").then_some(Fault::Flip));
     check(&cluster).exit(3);
-    cluster
-        .until("studio", "it is told", |status| status["verdict"] != "safe" && warns(status, "other bytes"));
+    cluster.until("studio", "it is told", |status| {
+        status["verdict"] != "safe" && warns(status, "different data")
+    });
     assert_eq!(check(&cluster).exit(3)["bad"], 1, "damage is told until it is mended");
     server.proxy.heal();
     check(&cluster);

@@ -111,7 +111,7 @@ fn a_thief_with_the_studio_and_its_keys_erases_nothing_that_is_locked() {
     recover(&cluster, &server, "early", &["--stolen", "--as-of", "Yesterday"]).refused(&["a later time"]);
     let careful = recover(&cluster, &server, "new", &["--stolen", "--as-of", &theft]);
     assert!(careful.code == Some(0) && careful.err.contains("after that time"), "{careful:#?}");
-    assert!(careful.err.contains("the stolen one, run next: safelight remove"), "{careful:#?}");
+    assert!(careful.err.contains("the stolen one: safelight remove"), "{careful:#?}");
     assert_same(&card, &cluster.place("back-new/Wedding"));
     cluster.start("new");
     // Under another name it is taken over once more, and the thief's deletions stay out.

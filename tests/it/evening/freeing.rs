@@ -12,6 +12,6 @@ fn no_original_is_freed_while_the_only_off_site_copy_does_not_answer() {
     cluster.kill("friend");
     cluster.until_away("studio", "friend");
     let free = words!["working", "free", "Adams", "--folder", jobs, "--fewer-copies"];
-    cluster.ask("studio", &free).refused(&["does not answer", "nothing was removed"]);
+    cluster.ask("studio", &free).refused(&["is offline", "nothing was removed"]);
     assert_eq!(tree(&jobs).len(), 3);
 }

@@ -118,7 +118,7 @@ fn a_notice_that_is_taken_back_leaves_the_off_site_copy_in_use() {
     assert_eq!(anna.ask("studio", &later).exit(3)["safe_to_format"], false);
     ben.ask("studio", &words!["guests", "keep", "Anna"]).done();
     anna.until("studio", "it is over", |status| {
-        !warns(status, "may stop keeping") && !warns(status, "not needed")
+        !warns(status, "may stop keeping") && !warns(status, "no longer need")
     });
     anna.until_safe("studio", "Anna wedding");
     anna.until_safe("studio", "Later");

@@ -85,9 +85,9 @@ pub fn unreadable(unreadable: &[Notice]) -> Option<Notice> {
     (!unreadable.is_empty()).then(|| {
         notice!(
             "unreadable",
-            "This computer could not read {}. Stored photos are not harmed, and no old versions are removed for \
-             now. Check its disk, review its settings, and set again what is missing. Then confirm that you \
-             have checked them: {}",
+            "This computer cannot read some of its settings or history. Stored photos are not harmed. It could not read \
+             {}. No old versions are removed for now. Check its disk, review its settings, and set again what is \
+             missing. Then confirm that you have checked them: {}",
             unreadable[1..].iter().fold(unreadable[0].clone(), |all, one| notice!("{}; {}", all, one)),
             Step::AcceptChanges
         )

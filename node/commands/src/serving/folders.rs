@@ -18,6 +18,7 @@ use safelight_proto::vocabulary::Role;
 use crate::app::App;
 use crate::archive::{NeedDoc, needs};
 use crate::overview::links::Speeds;
+use crate::recover::job::LOOKING;
 use crate::takeover::TakeoverDoc;
 use crate::takeover::folders::FormerFolder;
 use crate::takeover::survey::{ASSUMED_BYTES_PER_SECOND, Answers};
@@ -118,7 +119,7 @@ pub fn recovery_progress(app: &App, missing_bytes: u64) -> RecoveryProgress {
         is_confirmed,
         bytes_left,
         time_left: Duration::from_secs(bytes_left / measured.unwrap_or(ASSUMED_BYTES_PER_SECOND)),
-        note: progress.note,
+        note: progress.note.filter(|note| note != LOOKING),
         notices: state.notices.iter().cloned().collect(),
     }
 }

@@ -64,12 +64,21 @@ fn summary(document: &StatusDoc, max_lines: usize) -> String {
 }
 
 fn related(document: &StatusDoc, item: &Item) -> Vec<String> {
-    let mut lines = Vec::from_iter(item.related.iter().map(|notice| format!("  {notice}")));
+    let mut lines = Vec::new();
     if item.cause == BACKLOG {
+        let named = &document.not_backed_up.named;
+        for gap in named.iter().take(backlog::MAX_NAMED) {
+            // The item's own line has the first reason.
+            let has_other_reason = gap.reason != named[0].reason;
+            lines.push(if has_other_reason {
+                format!("  {}: {}", gap.path, gap.reason)
+            } else {
+                format!("  {}", gap.path)
+            });
+        }
         lines.push("  If these files need no backup: safelight watch leave-out".into());
-        let others = document.not_backed_up.named.iter().skip(1).take(backlog::MAX_NAMED);
-        lines.extend(others.map(|gap| format!("  {}: {}", gap.path, gap.reason)));
     }
+    lines.extend(item.related.iter().map(|notice| format!("  {notice}")));
     lines
 }
 

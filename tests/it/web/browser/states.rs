@@ -189,7 +189,7 @@ fn a_slow_upload_a_pause_offline_places_and_lost_drives() {
 #[ignore = "needs Chromium"]
 fn names_with_spaces_line_breaks_and_many_words_survive_the_forms() {
     let cluster = Cluster::easily_safe();
-    let jobs = cluster.place(&format!("{}\nJobs, 2026 ", "very ".repeat(40)));
+    let jobs = cluster.place(&format!("{}\nlong/Jobs, 2026 ", "very ".repeat(40)));
     (0..12).for_each(|number| drop(photos::one(&jobs, &format!("Smith/{number}.CR3"), number, 20_000)));
     cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
     crate::reused::recorded(&cluster, &jobs);

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use safelight_common::notice::public;
 use safelight_common::units::{moment, rfc3339, short};
 use safelight_common::{Notice, Step};
 use safelight_library::remedy::drive_label;
@@ -17,8 +18,12 @@ pub(super) fn add(status: &StatusDoc, circumstances: &Circumstances, items: &mut
     let mut absent = Vec::new();
     for silent in &status.silent {
         let step = if silent.kind == SilentKind::Node { Step::Nodes } else { Step::Volumes };
-        let item =
-            Item::new(ABSENT, Urgency::Note, line(status, silent, &now), &Notice::default().offering(step));
+        let item = Item::new(
+            ABSENT,
+            Urgency::Note,
+            public(&line(status, silent, &now)),
+            &Notice::default().offering(step),
+        );
         let is_former = circumstances.former_studios.contains(&silent.id);
         let explains = |other: &&mut Item| {
             (is_former && other.cause == RECOVERY)
@@ -37,7 +42,7 @@ pub(super) fn add(status: &StatusDoc, circumstances: &Circumstances, items: &mut
             absent.push(Item::new(
                 ABSENT,
                 Urgency::Note,
-                unplugged(&name, &folder.until),
+                public(&unplugged(&name, &folder.until)),
                 &Notice::default(),
             ));
         }

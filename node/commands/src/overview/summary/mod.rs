@@ -111,13 +111,17 @@ impl Summary {
         items.extend(failed_tests(status));
         items.extend(pause(status));
         items.extend(progress::item(status, &items));
+        items.extend(omissions(status));
         warnings::merge_duplicates(&mut items);
         absent::add(status, circumstances, &mut items);
         items.extend(unexplained_risk(status, &items));
-        items.extend(omissions(status));
         items.sort_by_key(|item| item.urgency);
 
         let (tone, subject, state) = headline::choose(status, circumstances, &items);
+        if let Some(first) = items.first_mut().filter(|first| *first.line == format!("{subject} {state}.")) {
+            // The headline has said that, so the advice moves up.
+            (first.line, first.advice) = split_first(&first.advice);
+        }
         Self {
             tone,
             subject,
@@ -174,9 +178,18 @@ impl Item {
 fn backlog(status: &StatusDoc) -> Option<Item> {
     let backlog = &status.not_backed_up;
     let first = backlog.named.first().filter(|_| backlog.files > backlog.under_way)?;
-    let (reason, advice) = split_first(&first.reason);
-    let line = notice!("{} is not backed up: {}", first.path, reason);
-    Some(Item::new(BACKLOG, Urgency::Urgent, sentence::complete(&line), &advice))
+    let name = first.path.rsplit(['/', '\\']).find(|name| !name.is_empty()).unwrap_or(&first.path);
+    let line = match backlog.files - backlog.under_way {
+        files if files > first.files => {
+            notice!(
+                "{} and {} need your attention.",
+                name,
+                public(&counted(files - first.files, "more file", "more files"))
+            )
+        }
+        _ => notice!("{} needs your attention.", name),
+    };
+    Some(Item::new(BACKLOG, Urgency::Urgent, line, &first.reason))
 }
 
 fn failed_tests(status: &StatusDoc) -> Option<Item> {

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use safelight_common::units::{about, bytes, counted, listed};
-use safelight_common::{Notice, Verdict};
+use safelight_common::{Notice, Verdict, notice};
 
 use super::{Item, Urgency};
+use crate::overview::concerns::SHOOTS;
 use crate::overview::document::StatusDoc;
 use crate::overview::nodes::NodeState;
 
@@ -42,7 +43,7 @@ pub(super) fn item(status: &StatusDoc, others: &[Item]) -> Option<Item> {
     let backlog = &status.not_backed_up;
     let reason = backlog.named.first().filter(|_| backlog.files == unread);
     let mut item = Item::new(PROGRESS, Urgency::Progress, line, &Notice::default());
-    item.related.extend(reason.map(|gap| safelight_common::notice!("{}: {}", gap.path, gap.reason)));
+    item.related.extend(reason.map(|gap| notice!("{}: {}", gap.path, gap.reason)));
     Some(item)
 }
 
@@ -52,7 +53,7 @@ fn without_figures(status: &StatusDoc, others: &[Item]) -> Option<Item> {
     let concern =
         status.concerns.first().filter(|_| status.verdict == Verdict::CatchingUp && !is_explained)?;
     let line = match concern.cause.as_str() {
-        crate::overview::concerns::SHOOTS => "Safelight is checking the new copies",
+        SHOOTS => "Safelight is checking the new copies",
         _ => &concern.summary,
     };
     Some(Item::of_notice(PROGRESS, Urgency::Progress, &line.into()))

@@ -12,6 +12,7 @@ use super::{Item, Urgency};
 use crate::overview::document::StatusDoc;
 
 pub(super) const UNREADABLE: &str = "shoots-unreadable";
+pub(super) const NO_ORIGINALS: &str = "no-originals";
 const UNPROTECTED: &str = "shoots-unprotected";
 const NO_OFF_SITE_RULE: &str = "no-off-site-rule";
 
@@ -141,7 +142,6 @@ pub(super) fn limits(status: &StatusDoc) -> Vec<Item> {
 
 /// Where originals count as a copy, counts the files that have none, and names the shoots without any.
 fn without_originals(status: &StatusDoc) -> Option<Item> {
-    const CAUSE: &str = "no-originals";
     let files: u64 = status.shoots.iter().filter_map(|shoot| shoot.files_without_original).sum();
     let lacking_all = status
         .shoots
@@ -154,12 +154,12 @@ fn without_originals(status: &StatusDoc) -> Option<Item> {
             "Those photos have one copy less, so keep any cards that you still have. To put the files into a folder: {}",
             Step::RestoreShoot
         );
-        return Some(Item::new(CAUSE, Urgency::Advice, line, &advice));
+        return Some(Item::new(NO_ORIGINALS, Urgency::Advice, line, &advice));
     }
     (files > 0).then(|| {
         let line = format!("{} only in your backup.", counted(files, "file is", "files are"));
         let advice =
             notice!("That is normal for earlier versions and culled photos. They have one copy less.");
-        Item::new(CAUSE, Urgency::Note, line, &advice)
+        Item::new(NO_ORIGINALS, Urgency::Note, line, &advice)
     })
 }

@@ -1,5 +1,6 @@
 //! Ranks the warnings, and merges those that describe the same cause.
 
+use safelight_common::units::short;
 use safelight_common::{Notice, Step, Verdict, notice};
 use safelight_library::originals::evidence::ORIGINALS_MISSING;
 
@@ -73,6 +74,7 @@ const NEXT_STEPS: &[&str] = &[
     "old-backup-drive",
     "photo-looks-damaged",
     "recovery-predecessor-silent",
+    "worker-failing",
 ];
 const PROGRESS: &[&str] = &[
     "backlog-under-way",
@@ -95,7 +97,16 @@ const NOTES: &[&str] = &[
 
 /// Each entry names the causes that explain a problem best, and the causes that only repeat it.
 const DUPLICATES: [(&[&str], &[&str]); 5] = [
-    (&[RECOVERY], &["folder-unwatched", "room-reserved", "recovery-predecessor-silent", ORIGINALS_MISSING]),
+    (
+        &[RECOVERY],
+        &[
+            "folder-unwatched",
+            "room-reserved",
+            "recovery-predecessor-silent",
+            ORIGINALS_MISSING,
+            shoots::NO_ORIGINALS,
+        ],
+    ),
     (MISSING_FILES, &[ORIGINALS_MISSING]),
     (&["ransomware"], &["folder-files-missing", "working-files-missing", ORIGINALS_MISSING, BACKLOG]),
     (&[BACKLOG], &["watched-folder", "working-folder", "uploads-waiting"]),
@@ -156,7 +167,7 @@ fn unannounced_recovery(status: &StatusDoc, circumstances: &Circumstances) -> Op
         Some(old) => Some(notice!(
             "Your backup still counts on your old computer, {}. If it is gone for good, report it as lost: {}",
             old.name,
-            Step::LostNode { node: safelight_common::units::short(&old.id) }
+            Step::LostNode { node: short(&old.id) }
         )),
         None => circumstances
             .may_lack_folders

@@ -65,7 +65,6 @@ pub async fn question(page: &Page, status: &StatusDoc) -> Result<Option<Entry>, 
     }
     // A studio that has simply joined usually replaces nothing, so there the question gets no large button.
     let is_expected = folders::may_need_recovery(app).await?;
-    let about = "It then takes over that computer's folders, drives, buckets, alerts and links.";
     let (action, others) = match old.as_slice() {
         [only] => (replace_button(page, only), &[][..]),
         several => (html! {}, several),
@@ -73,9 +72,9 @@ pub async fn question(page: &Page, status: &StatusDoc) -> Result<Option<Entry>, 
     Ok(Some(Entry {
         urgency: if is_expected { Urgency::NextStep } else { Urgency::Note },
         line: "Does this computer replace another?".into(),
-        hint: Some(about.into()),
+        hint: Some("It then takes over that computer's folders, drives, buckets, alerts and links.".into()),
         action,
-        more: html! { p { (about) } @for node in others { (replace_button(page, node)) } },
+        more: html! { @for node in others { (replace_button(page, node)) } },
     }))
 }
 

@@ -42,7 +42,7 @@ fn entry(page: &Page, glance: &Glance, item: &Item) -> Entry {
         PAUSED if page.may_decide() => line::resume(page),
         UNREADABLE if page.is_owner() => {
             pages.clear();
-            accept_unreadable(page)
+            html! { a.button href="/settings" { "Review the settings" } }
         }
         moving::HAND_OVER_STEP if page.may_decide() => moving::hand_over_button(page),
         _ if pages.is_empty() => html! {},
@@ -51,27 +51,29 @@ fn entry(page: &Page, glance: &Glance, item: &Item) -> Entry {
             html! { a.button href=(path) { (label) } }
         }
     };
+    let (hint, rest) = split_hint(&item.advice);
     let more = html! {
         @if item.cause == BACKLOG {
             (not_backed_up(page, &glance.status.not_backed_up))
         } @else {
-            @if !item.advice.is_empty() { p { (sentence(&item.advice)) } }
+            @if !rest.is_empty() { p { (sentence(&rest)) } }
+            @if item.cause == UNREADABLE && page.is_owner() { (accept_unreadable(page)) }
             (details(&text, page.may_decide()))
             @for (label, path) in pages { a.button href=(path) { (label) } }
         }
         @for related in item.related.iter().take(MAX_RELATED) { (advised(related, page.may_decide() && item.cause != RECOVERY, false)) }
         @if item.related.len() > MAX_RELATED { p.soft { "and " (item.related.len() - MAX_RELATED) " more" } }
     };
-    Entry { urgency: item.urgency, line: sentence(&item.line), hint: hint(&item.advice), action, more }
+    Entry { urgency: item.urgency, line: sentence(&item.line), hint, action, more }
 }
 
-/// The first sentence of the advice, unless it only leads up to a command. The button replaces such a sentence.
-fn hint(advice: &Notice) -> Option<String> {
-    let (first, _) = split_first(advice);
+/// Splits off the first sentence of the advice, unless it only leads up to a command. The button replaces such a sentence.
+fn split_hint(advice: &Notice) -> (Option<String>, Notice) {
+    let (first, rest) = split_first(advice);
     let has_command =
         first.parts().iter().any(|(kind, text)| matches!(kind, Kind::Step(_)) && !text.is_empty());
     let is_lead_in = has_command && ["To ", "If "].iter().any(|start| first.starts_with(start));
-    (!first.is_empty() && !is_lead_in).then(|| sentence(&first))
+    if first.is_empty() || is_lead_in { (None, advice.clone()) } else { (Some(sentence(&first)), rest) }
 }
 
 pub fn unreadable(page: &Page, all: &[Notice]) -> Markup {

@@ -89,7 +89,8 @@ fn vault_headline(page: &Page, status: &StatusDoc) -> Headline {
     let is_well = !drives.is_empty()
         && drives.iter().all(|drive| matches!(drive.state, VolumeState::Ok | VolumeState::Leaving))
         && is_online(true)
-        && !facts::is_held_up(page.app().engine());
+        && !facts::is_held_up(page.app().engine())
+        && status.warnings.iter().all(|warning| warning.code() != "home-full");
     let stranded = status.concerns.iter().find(|concern| {
         concern.cause != SHOOTS && (concern.verdict >= Verdict::AtRisk || concern.is_backlog())
     });

@@ -33,11 +33,11 @@ pub struct Entry {
     pub urgency: Urgency,
     /// Says what happened.
     pub line: String,
-    /// Follows the line of the most important concern, if there is room.
+    /// One more sentence. It is shown for the most important concern if there is room, and folded away otherwise.
     pub hint: Option<String>,
     /// One button, or nothing.
     pub action: Markup,
-    /// The whole explanation and any other buttons. It is folded away.
+    /// The rest of the explanation and any other buttons. It is folded away.
     pub more: Markup,
 }
 
@@ -81,7 +81,7 @@ impl Top {
                 && budget
                     .take(&format!("Finish setting up {0} {0} {1}", checklist.count, checklist.next_step))
         });
-        let hint = first.and_then(|first| first.hint.as_ref()).filter(|hint| budget.take(hint));
+        let shows_hint = first.and_then(|first| first.hint.as_ref()).is_some_and(|hint| budget.take(hint));
         let shown =
             others.iter().take(MAX_OTHER_LINES).take_while(|entry| budget.take(&clip(&entry.line))).count();
         let (shown, rest) = others.split_at(shown);
@@ -92,18 +92,18 @@ impl Top {
                     @if !about.is_empty() { p { (about) } }
                     @if self.offers_import { a.button.main[first.is_none()] href="/add" { "Add photos" } }
                 }
-                @if let Some(first) = first { (lead(first, hint)) }
+                @if let Some(first) = first { (lead(first, shows_hint)) }
                 @if !others.is_empty() {
                     div.concerns {
-                        @for entry in shown { (folded(entry)) }
+                        @for entry in shown { (one_line(entry)) }
                         @if !rest.is_empty() {
-                            details { summary { (rest.len()) " more" } div.concerns { @for entry in rest { (folded(entry)) } } }
+                            details { summary { (rest.len()) " more" } div.concerns { @for entry in rest { (one_line(entry)) } } }
                         }
                     }
                 }
                 @if let Some(checklist) = checklist {
                     div #checklist .card.stack {
-                        div.row { p { strong { "Finish setting up: " } (checklist.next_step) } div.end { (checklist.action) } }
+                        div.row { p { strong { "Finish setting up: " } (checklist.next_step) } (checklist.action) }
                         details { summary { (checklist.count) } (checklist.later_steps) }
                     }
                 }
@@ -112,32 +112,37 @@ impl Top {
     }
 }
 
-fn lead(entry: &Entry, hint: Option<&String>) -> Markup {
-    let line = clip(&entry.line);
+fn lead(entry: &Entry, shows_hint: bool) -> Markup {
+    let folded = entry.folded_text(!shows_hint);
+    let has_action = !entry.action.0.is_empty();
     html! {
         div.lead.card.stack {
-            p { strong { (line) } @if let Some(hint) = hint { " " (hint) } }
-            @if !entry.action.0.is_empty() { div.action { (entry.action) } }
-            @if !entry.more.0.is_empty() || line != entry.line {
+            p { strong { (clip(&entry.line)) } @if let Some(hint) = entry.hint.as_ref().filter(|_| shows_hint) { " " (hint) } }
+            @if has_action { div.action { (entry.action) } }
+            @if !folded.0.is_empty() {
                 details {
-                    summary { @if entry.action.0.is_empty() && entry.urgency < Urgency::Progress { "What to do" } @else { "More" } }
-                    div.stack { @if line != entry.line { p { (entry.line) } } (entry.more) }
+                    summary { @if !has_action && entry.urgency < Urgency::Progress { "What to do" } @else { "More" } }
+                    div.stack { (folded) }
                 }
             }
         }
     }
 }
 
-fn folded(entry: &Entry) -> Markup {
-    let line = clip(&entry.line);
+fn one_line(entry: &Entry) -> Markup {
+    let folded = html! { (entry.folded_text(true)) (entry.action) };
     html! {
-        @if entry.more.0.is_empty() && entry.action.0.is_empty() && line == entry.line {
-            p { (line) }
-        } @else {
-            details {
-                summary { (line) }
-                div.stack { @if line != entry.line { p { (entry.line) } } (entry.more) (entry.action) }
-            }
+        @if folded.0.is_empty() { p { (entry.line) } }
+        @else { details { summary { (clip(&entry.line)) } div.stack { (folded) } } }
+    }
+}
+
+impl Entry {
+    fn folded_text(&self, has_hint: bool) -> Markup {
+        html! {
+            @if clip(&self.line) != self.line { p { (self.line) } }
+            @if let Some(hint) = self.hint.as_ref().filter(|_| has_hint) { p { (hint) } }
+            (self.more)
         }
     }
 }
