@@ -41,11 +41,11 @@ fn a_node_takes_nothing_outside_of_its_hours() {
     let shown =
         Job::spawn(&cluster.place("logs"), command(Some(&cluster.home("friend")), &["status", "--details"]))
             .finish();
-    assert!(shown.out.contains("is scheduled to start"), "{}", shown.out);
+    assert!(shown.out.contains("left. Copying is scheduled to start at"), "{}", shown.out);
     let asked = cluster.status("studio");
     let shoot = shoot_of(&asked, "Portraits").expect("the shoot");
     assert_eq!((&shoot["verdict"], used(&asked, "friend")), (&"catching-up".into(), 0), "{asked:#}");
-    assert!(asked["warnings"].to_string().contains("Copying to friend waits for its hours"), "{asked:#}");
+    assert!(asked["warnings"].to_string().contains("Copying to friend is scheduled to start"), "{asked:#}");
     assert!(shoot["eta_seconds"].as_u64().is_none_or(|seconds| seconds > 11 * 3600), "{asked:#}");
     let (from, to) = hours.split_once('-').expect("a span");
     cluster.ask("studio", &words!["config", "limit.hours", format!("{to}-{from}")]).done();

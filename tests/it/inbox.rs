@@ -103,7 +103,7 @@ fn a_vault_fills_nobodys_drives_before_a_studio_accepts_it() {
     assert_eq!(refused["files"], 1, "{refused}");
     cluster
         .ask("studio", &words!["inbox", "refuse", "Smith"])
-        .refused(&["nothing of 'smith'", "safelight inbox"]);
+        .refused(&["no photos of 'smith'", "safelight inbox"]);
     cluster.until_safe("studio", "Smith");
     let back = cluster.place("back");
     cluster.ask("studio", &words!["restore", "Smith", "--to", back, "--without", "friend"]).done();

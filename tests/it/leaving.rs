@@ -93,7 +93,7 @@ fn what_was_filled_in_the_studio_is_off_site_once_it_has_moved() {
     let taken = cluster.ask("studio", &words!["ingest", card, "--shoot", "Seeds", "--wait", "safe"]).exit(3);
     assert_ne!(taken["verdict"], "safe", "it is not off-site yet: {taken}");
     let remedy = cluster.ask("studio", &words!["status"]).exit(3)["shoots"][0]["remedy"].clone();
-    assert_eq!(remedy, "take friend to friend, then say: safelight moved friend");
+    assert_eq!(remedy, "take friend to friend, then confirm that it has arrived: safelight moved friend");
     let moved = cluster.ask("studio", &words!["moved", "friend"]).done();
     assert_eq!(moved["nodes"][0]["name"], "friend", "{moved}");
     cluster.until_safe("studio", "Seeds");

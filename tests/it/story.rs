@@ -117,7 +117,7 @@ fn under_3_2_1_the_friend_alone_is_not_enough_and_recover_says_why() {
     args.extend(cluster.volume_words("studio-2", &["ssd"]));
     let reply = Job::spawn(&cluster.place("logs"), command(Some(&cluster.home("studio-2")), &args)).finish();
     assert_eq!(reply.code, Some(3), "{reply:#?}");
-    for said in ["0 files came back", "only 1 of the 2 pieces", "Turn on those that still exist"] {
+    for said in ["0 files came back", "only 1 of the 2 required pieces", "Turn on those that still exist"] {
         assert!(reply.out.contains(said), "{said}: {reply:#?}");
     }
     assert_eq!(bytes(&tree(&cluster.place("back"))), 0);

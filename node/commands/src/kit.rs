@@ -132,7 +132,7 @@ pub const INSTRUCTIONS: [Block; 11] = [
          no network and no other computer:",
     ),
     Block::Command("safelight salvage DRIVE-1 DRIVE-2 --phrase-file phrase.txt --to FOLDER"),
-    Block::Text("Copies of drives work too, and so do damaged drives: Safelight uses what it can read."),
+    Block::Text("Copies of drives and damaged drives work too: Safelight uses what it can read."),
     Block::Heading("Afterwards"),
     Block::Text("Delete phrase.txt, if you made it."),
 ];

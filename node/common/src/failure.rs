@@ -233,7 +233,7 @@ mod tests {
         assert!(
             failure
                 .told()
-                .starts_with("safelight: the restore broke off: a thread panicked\nNext: try again")
+                .starts_with("safelight: the restore was interrupted: a thread panicked\nNext: try again")
         );
     }
 }

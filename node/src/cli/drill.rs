@@ -210,7 +210,7 @@ mod tests {
         };
         let text = shown(DrillResult { passed: false, failed: vec![shard.clone()], ..document() }, "safe");
         assert!(text.contains("FAILED. 100 of the 100 files tested came back"), "{text}");
-        assert!(text.contains("piece 2 of 5b5b5b5b on nas\u{fffd} (friend): it was damaged"), "{text}");
+        assert!(text.contains("piece 2 of batch 5b5b5b5b on nas\u{fffd} (friend): it was damaged"), "{text}");
         assert!(text.contains("Keep your originals") && !text.contains("are safe"), "{text}");
         let away = DrillFailureDoc { path: Some("Smith/b.CR3".into()), ..file.clone() };
         let late = DrillFailureDoc { error: "another".into(), ..file.clone() };
@@ -255,6 +255,6 @@ mod tests {
                 .contains("photos were added since")
         );
         let failed = certificate(&CertificateDoc { passed: false, failed: 2, ..drill });
-        assert!(failed.contains("3 days ago: 2 files or pieces were not right"), "{failed}");
+        assert!(failed.contains("3 days ago: 2 files or pieces were damaged or missing"), "{failed}");
     }
 }

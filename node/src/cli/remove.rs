@@ -252,7 +252,7 @@ mod tests {
             "come back",
             "Check the trash",
             "had invited nas",
-            "attic lost",
+            "attic as lost",
             "barn. They belong",
             "stay deleted",
             "4-2-1 for the library",

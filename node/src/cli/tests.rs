@@ -185,7 +185,7 @@ fn who_waits_to_become_a_studio_is_told_with_what_to_type() {
 fn a_new_key_says_what_it_means_and_what_comes_next() {
     let document = json!({"library": "0a", "node": "0b", "former": "0c0c0c0c0c0c"});
     let text = shown(rekey::page, &document);
-    for words in ["(0c0c0c0c)", "photos stay", "can still read", "safelight run", "safelight kit"] {
+    for words in ["(0c0c0c0c)", "photos are unchanged", "can still read", "safelight run", "safelight kit"] {
         assert!(text.contains(words), "no {words} in {text}");
     }
 }
@@ -220,7 +220,9 @@ fn deleting_says_how_to_take_it_back_and_when_room_is_freed() {
     assert!(!text.contains("confirm"), "{text}");
     document["taken_in_by"] = "anna".into();
     let refused = shown(trash::deleted, &document);
-    assert!(refused.contains("3 files (10 B) that anna took into") && refused.contains("safelight undelete"));
+    assert!(
+        refused.contains("3 files (10 B) that anna imported into") && refused.contains("safelight undelete")
+    );
     document["braked"] = true.into();
     document["frees_bytes"] = 0.into();
     let text = shown(trash::deleted, &document);

@@ -22,7 +22,7 @@ fn a_job_that_was_deleted_or_freed_is_found_and_comes_back() {
     };
     let put_back = || {
         until_page(&pages, "/recover?name=adams", "no longer there");
-        send("/recover/history/back", &[("watched", folder), ("only", "Adams")], "<em>ready");
+        send("/recover/history/back", &[("watched", folder), ("only", "Adams")], "<em>back");
         assert_eq!(differences(&went, &jobs), [""; 0]);
     };
     fs::remove_dir_all(jobs.join("Adams")).expect("removed");

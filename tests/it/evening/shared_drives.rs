@@ -149,7 +149,7 @@ fn a_share_is_not_retired_while_another_studio_has_an_open_catalog_on_it() {
     let is_retired =
         |status: &serde_json::Value| column(&status["volumes"], "state").contains(&"retired".into());
     cluster.until("laptop", "it needs the drive", |status| warns(status, "Close your editor"));
-    let status = cluster.until("studio", "it names the laptop", |status| warns(status, "look on laptop"));
+    let status = cluster.until("studio", "it names the laptop", |status| warns(status, "check laptop"));
     assert!(!is_retired(&status), "{status:#}");
 
     fs::remove_file(catalogs.join("Main.lrcat.lock")).expect("closed");

@@ -53,6 +53,6 @@ mod tests {
         assert_eq!(behind(&[new.clone(), node("nas", None), node("vm", Some("0.10.0"))]), None);
         let all = [node("nas", Some("0.9.1")), new, node("vm", Some("0.1.0")), node("old", Some("nonsense"))];
         let said = behind(&all).expect("two are");
-        assert!(said.starts_with("Update Safelight on nas and vm: studio already runs 0.10.0."), "{said}");
+        assert!(said.starts_with("Update Safelight on nas and vm. studio already runs 0.10.0."), "{said}");
     }
 }

@@ -149,7 +149,7 @@ mod tests {
         let problems: Vec<_> = tally.sources.iter().map(|source| source.problem.as_deref()).collect();
         assert_eq!(tally.sources[0].files, 2);
         assert_eq!(problems[0], None);
-        assert_eq!(problems[1], Some("2 files were not taken in"));
+        assert_eq!(problems[1], Some("2 files were not imported"));
         assert!(problems[2].is_some_and(|why| why.contains("no files")), "{problems:?}");
         assert_eq!((problems[3], problems[5]), (Some("gone"), Some("gone")));
         assert!(problems[4].is_some_and(|why| why.contains("own data")), "{problems:?}");

@@ -489,7 +489,7 @@ async fn a_full_volume_takes_what_it_can() {
     assert_eq!(exit, Exit::Attention);
     assert_eq!(done.files_new + done.failed() as u64, 8, "{done:?}");
     assert!(done.files_new >= 3, "{done:?}");
-    assert!(done.files_failed.iter().all(|failed| failed.error.contains("no room")), "{done:?}");
+    assert!(done.files_failed.iter().all(|failed| failed.error.contains("not enough room")), "{done:?}");
     assert_eq!(lab.stored("one").await.len() as u64, done.files_new);
 }
 

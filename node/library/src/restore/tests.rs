@@ -380,7 +380,11 @@ async fn what_cannot_be_rebuilt_is_listed_and_the_rest_comes_back() {
     assert_eq!(outcome.exit, Exit::Attention);
     let doc = outcome.document;
     assert_eq!((doc.files, doc.files_failed.len()), (1, 4));
-    assert!(doc.files_failed[0].error.contains("1 of the 2 pieces"), "{}", doc.files_failed[0].error);
+    assert!(
+        doc.files_failed[0].error.contains("1 of the 2 required pieces"),
+        "{}",
+        doc.files_failed[0].error
+    );
     assert_eq!(fs::read(studio.to().join("other.NEF")).unwrap(), photo(9, 100_000));
     studio.running.stop(|| ()).await;
 }
@@ -437,7 +441,7 @@ async fn files_that_span_rolls_repeat_and_bear_hostile_names() {
 
     let doc = studio.restore(one("Smith")).await;
     assert_eq!((doc.files, doc.files_failed.len()), (7, 1), "{:?}", doc.files_failed);
-    assert!(doc.files_failed[0].error.contains("does not fit"), "{:?}", doc.files_failed);
+    assert!(doc.files_failed[0].error.contains("does not match"), "{:?}", doc.files_failed);
     let read = |path: &str| fs::read(studio.to().join(path)).unwrap();
     assert!(read("movie.mov") == whole);
     assert_eq!(read("again.NEF"), photo(5, 50_000));

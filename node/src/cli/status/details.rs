@@ -34,7 +34,7 @@ pub fn details(document: &StatusDoc) -> String {
     }
     if let Some(hours) = document.hours.as_ref().filter(|hours| !hours.within && !document.work.is_empty()) {
         text += &format!(
-            "  Copying waits for its hours ({}). Restores and photos in danger do not wait.\n",
+            "  Copying is scheduled for {}. Restores and photos in danger do not wait.\n",
             plain(&hours.limit)
         );
     }

@@ -77,7 +77,7 @@ fn nothing_wrong_passes() {
         ("printf 12x4 > DCIM/a.JPG", "other bytes"),
         ("printf 123 > DCIM/a.JPG", "another size"),
         ("rm b.CR3", "did not come back"),
-        ("touch extra", "never there"),
+        ("touch extra", "not in the original"),
         ("mkdir ../second", "folders came back"),
         ("exit 3", "said nothing"),
         ("kill -9 $$", "was killed"),

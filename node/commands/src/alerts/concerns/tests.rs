@@ -109,7 +109,7 @@ fn every_line_says_what_happened_whether_photos_are_safe_and_what_to_do() {
         ["is full", "No photo is lost", "safelight volume add"],
         ["is 4 years old", "No photo is lost", "safelight volume retire"],
         ["cannot be", "No photo is lost", "safelight volume lost"],
-        ["12 files", "SAFE TO FORMAT", "protected"],
+        ["12 files", "SAFE TO FORMAT", "backed up"],
         ["The restore test without Cloud failed", "No photo is lost", "safelight drill --without"],
         ["24 words", "photos are safe", "safelight phrase check"],
         ["Smith is at risk. Lose studio and 1 file of Smith is gone.", "can still be read", "add a drive."],

@@ -31,6 +31,8 @@ pub(super) fn item(status: &StatusDoc, others: &[Item]) -> Option<Item> {
     let offline = offline_peers(status);
     let line = if status.paused.is_some() {
         format!("{left} left to back up.")
+    } else if let Some(begins) = status.hours.as_ref().and_then(|hours| hours.begins.as_ref()) {
+        format!("{left} left. Copying is scheduled to start at {begins}.")
     } else if !offline.is_empty() {
         format!("{left} left. Copying continues when {} can be reached.", listed(&offline))
     } else {

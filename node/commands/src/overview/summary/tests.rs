@@ -82,10 +82,11 @@ fn missing_files_are_reported_once_for_all_shoots() {
     let shoots = [shoot("Adams", 10, "at-risk"), shoot("Brown", 14, "at-risk")];
     let mut status =
         with_remedy(status("at-risk", &shoots), notice!("put them back").coded(ORIGINALS_MISSING));
+    let folder = "St. Anne";
     status.warnings.push(notice!(
         "folder-files-missing",
         "8 files are missing in {}. They are still in your backup",
-        "St. Anne"
+        folder
     ));
     assert_eq!(lines(&summarize(&status)), ["8 files are missing in St. Anne."]);
 }

@@ -93,7 +93,7 @@ fn a_second_bearer_of_a_studios_code_is_refused_and_the_owner_told() {
     answer(&mut world, 2, Comparison::Open);
     for n in [3, 4, 3] {
         let reply = answer(&mut world, n, Comparison::Equal);
-        assert!(matches!(&reply, JoinReply::Refused(why) if why.contains("another node")), "{reply:?}");
+        assert!(matches!(&reply, JoinReply::Refused(why) if why.contains("another computer")), "{reply:?}");
     }
     let invite = world.node(1).invited(&Hash::of(&SECRET)).expect("known");
     assert_eq!(invite.rival, Some(("mac".into(), site("cloud"))));
