@@ -183,7 +183,7 @@ fn names_play_no_tricks_on_a_screen_and_come_back_whole_from_json() {
         (words!["files", shoot].to_vec(), "/files/0/path", file),
         (words!["nodes"].to_vec(), "/nodes/0/name", studio),
         (words!["volumes"].to_vec(), "/volumes/0/site", studio),
-        (words!["status"].to_vec(), "/shoots/0/name", shoot),
+        (words!["status", "--details"].to_vec(), "/shoots/0/name", shoot),
     ] {
         let shown = page(&args);
         assert!(shown.out.contains(&name.replace(tricks, "\u{fffd}")), "{shown:#?}");

@@ -12,7 +12,7 @@ use crate::support::folders::not_backed_up;
 use crate::support::http::Http;
 use crate::support::photos::write;
 use crate::support::web::WebServer;
-use crate::support::{Cluster, assert_same, eventually, fs, tree};
+use crate::support::{Cluster, assert_same, eventually, fs, tree, warns};
 use crate::words;
 
 fn photo(second: u8) -> Vec<u8> {
@@ -184,4 +184,27 @@ fn empty_and_zeroed_photos_in_a_folder_are_not_backed_up_and_replace_nothing() {
         tree(&jobs).into_iter().filter(|(path, _)| good.contains_key(path)).collect::<Vec<_>>(),
         Vec::from_iter(good)
     );
+}
+
+#[test]
+fn damaged_files_in_several_folders_are_accepted_on_the_overview() {
+    let cluster = Cluster::easily_safe();
+    let archive = cluster.place("archive");
+    give(&archive, "Smith/1.JPG", &photo(1));
+    give(&archive, "Smith/2.JPG", b"");
+    give(&archive, "Jones/3.JPG", &photo(3));
+    give(&archive, "Jones/4.JPG", b"");
+    cluster.ask("studio", &words!["ingest", archive, "--shoot-per-folder"]).json();
+    assert!(warns(&cluster.status("studio"), "2 files looked damaged"));
+
+    let owner = Http::of(&cluster, "studio");
+    let page = eventually(|| {
+        let page = owner.get("/").text();
+        if page.contains("Accept these damaged files") { Ok(page) } else { Err(page) }
+    });
+    let values = page.split(r#"name="path" value=""#).skip(1);
+    let fields = Vec::from_iter(values.filter_map(|rest| Some(("path", rest.split_once('"')?.0))));
+    assert_eq!(fields.len(), 2, "{page}");
+    owner.post("/settings/folders/leave-out", &fields);
+    cluster.until("studio", "both are accepted", |status| !warns(status, "looked damaged"));
 }

@@ -1,6 +1,7 @@
 //! The core's remedies as advice for people.
 
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::path::Path;
 use std::time::Duration;
 
@@ -84,16 +85,28 @@ pub fn cheapest(
 /// The label of the drive that has `folder`, where the path shows it. Reads no disk, because the drive may be unplugged or hang.
 pub fn drive_label(folder: &Path) -> Option<String> {
     let home = std::env::home_dir();
-    let user = home.as_deref().and_then(Path::file_name);
     // Pages put the backup into a folder of this name at the top of a drive, or in the user's home.
     let top = folder.parent().filter(|_| folder.ends_with("Safelight"));
     if top.is_some() && top == home.as_deref() {
         return Some(BUILT_IN_DRIVE.into());
     }
-    let below_mounts =
-        ["/Volumes", "/run/media", "/media"].iter().find_map(|all| folder.strip_prefix(all).ok());
-    let mounted = below_mounts.and_then(|rest| rest.iter().find(|name| Some(*name) != user));
-    top.and_then(Path::file_name).or(mounted).map(|name| name.display().to_string())
+    let login = std::env::var_os("USER");
+    let users = [home.as_deref().and_then(Path::file_name), login.as_deref()];
+    top.and_then(Path::file_name).or(mount_name(folder, &users)).map(|name| name.display().to_string())
+}
+
+/// The name under which a desktop has mounted the drive of `folder`. Some Linux desktops put the user's name before it.
+fn mount_name<'a>(folder: &'a Path, users: &[Option<&OsStr>]) -> Option<&'a OsStr> {
+    if let Ok(rest) = folder.strip_prefix("/Volumes") {
+        return rest.iter().next();
+    }
+    if let Ok(rest) = folder.strip_prefix("/run/media") {
+        return rest.iter().nth(1).or(rest.iter().next());
+    }
+    let mut names = folder.strip_prefix("/media").ok()?.iter();
+    let first = names.next()?;
+    let is_user = first == "root" || users.contains(&Some(first));
+    if is_user { names.next() } else { Some(first) }
 }
 
 fn drive_name(folder: &Path) -> String {
@@ -330,7 +343,13 @@ mod tests {
 
     #[test]
     fn a_drive_is_called_by_the_label_in_its_path() {
-        for path in ["/media/anna/My Passport/Safelight", "/Volumes/My Passport/Backups/photos"] {
+        for path in [
+            "/media/anna/My Passport/Safelight",
+            "/Volumes/My Passport/Backups/photos",
+            "/run/media/ben/My Passport/photos",
+            "/media/root/My Passport/photos",
+            "/media/My Passport/photos",
+        ] {
             assert_eq!(drive_label(Path::new(path)).as_deref(), Some("My Passport"));
         }
         assert_eq!(drive_label(Path::new("/srv/backup")), None);

@@ -160,7 +160,9 @@ fn left_out(document: &LeftOutDoc) -> String {
     let mut text = String::new();
     if document.accepted > 0 {
         let accepted = counted(document.accepted, "damaged file", "damaged files");
-        text += &format!("Accepted {accepted}. Import the card again to see whether it is safe to format.\n");
+        text += &format!(
+            "Accepted {accepted}. If that was on a card, import the card again to see whether it is safe to format.\n"
+        );
     }
     if document.files > 0 || document.accepted == 0 {
         text +=

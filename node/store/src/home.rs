@@ -108,7 +108,9 @@ impl Explain for HomeError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::HomeMissing { dir } => notice!(
-                "create one with `{}`, join one with `{}`, or name the right folder with --home",
+                "set one up in your browser with `{}`, create one with `{}`, join one with `{}`, or name the right \
+                 folder with --home",
+                in_home(dir, "open"),
                 in_home(dir, "init"),
                 in_home(dir, "join")
             ),

@@ -100,7 +100,7 @@ pub fn reference(step: &Step) -> Reference {
         Announce | AnnouncePort => setting("announce"),
         Remote { there } => return reference(there),
         WorkingFolder => setting("working.folder"),
-        AcceptDamaged { .. } => return Reference::Page("the card’s page"),
+        AcceptDamaged { .. } => Some("the button for damaged files".into()),
         HandOver { .. } => return Reference::Page("the overview"),
         Run => Some("Safelight".into()),
         Open => Some("Safelight’s entry in the menu".into()),

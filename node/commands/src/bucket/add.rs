@@ -104,7 +104,7 @@ impl Action for BucketAdd {
             }
             None => {
                 if self.access.address.is_private() {
-                    reporter.notice(format!("This server is on your local network. It counts as the place {}, so make sure that it really is there.", marker.site));
+                    reporter.notice(format!("This server is on your local network. It counts as the place {}, but protects you from a fire only if it is in another building.", marker.site));
                 }
                 if let Some((from, _)) = marker.ignored {
                     reporter.notice(format!(

@@ -137,8 +137,8 @@ pub fn warning(backlog: &Backlog) -> Option<Notice> {
     let folder = first.parent().filter(|_| paths.len() > 1).unwrap_or(first);
     Some(notice!(
         "damaged-files",
-        "{} damaged when imported, starting with {}. Keep the card or the original, and import it again with another reader. If \
-         that gives the same result, accept the files as they are: `{}`",
+        "{} damaged when imported, starting with {}. If you still have the card, keep it and import it again with another \
+         reader. If there is no better copy, accept the files as they are: `{}`",
         public(&counted(paths.len() as u64, "file looked", "files looked")),
         first,
         Step::AcceptDamaged { path: quoted(folder) }

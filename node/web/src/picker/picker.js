@@ -55,7 +55,9 @@ function pick(field, source) {
   form.onsubmit = (event) => {
     event.preventDefault();
     const name = fresh.value.trim();
-    field.value = here.path + (name && !here.path.endsWith(here.separator) ? here.separator : "") + name;
+    const path = here.path + (name && !here.path.endsWith(here.separator) ? here.separator : "") + name;
+    // A text field drops line breaks. The server turns these stand-ins back (`escape_line_breaks`).
+    field.value = path.replaceAll("\r", "\ufdd0").replaceAll("\n", "\ufdd1");
     dialog.close();
   };
   dialog.onclose = () => dialog.remove();

@@ -21,6 +21,9 @@ use crate::notice::{details, sentence};
 use crate::picker::proposals::proposals;
 use crate::widgets::{self, heading, how_far, reloading};
 
+/// The place that is proposed for a computer that takes over from a studio.
+const STUDIO: &str = "studio";
+
 pub async fn first(State(setup): State<Arc<Setup>>) -> Markup {
     let salvage = if setup.course().is_salvaging() { "salvaging" } else { "salvage" };
     let ways = [
@@ -47,10 +50,12 @@ pub fn step(title: &str, about: &str, body: Markup) -> Markup {
 /// The questions of a computer that joins or recovers a library.
 fn this_computer(form: &Form, setup: &Setup, offered: &[DriveChoice], caller: Caller, place: &str) -> Markup {
     let typed = setup.course().typed.clone();
-    let drives = drives::Offer::new(&setup.dir, offered, &[], &typed);
+    // A studio starts with its built-in drive, as in the first set-up. A computer that joins may be a server that has better ones.
+    let ticked = Vec::from_iter(offered.iter().filter(|drive| place == STUDIO && drive.is_built_in()));
+    let drives = drives::Offer::new(&setup.dir, offered, &ticked, &typed);
     html! {
         (name_and_place(form, &typed, place))
-        fieldset.stack { legend { "Where should this computer keep its backup?" } (drives.checkboxes(form)) (drives.folder(form)) }
+        fieldset.stack { legend { "Where should this computer store new backups?" } (drives.checkboxes(form)) (drives.folder(form)) }
         (start_at_login(form, setup))
         (owner(form, &typed, caller))
     }
@@ -177,8 +182,8 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
                         .hint("Such as 2026-11-21 14:30. Whatever was written into the bucket later is ignored."))
                 }
             }
-            (this_computer(form, &setup, &offered, caller, "studio"))
-            (form.checkbox("The old studio was stolen: end its client links, passwords and alerts", "stolen", "yes", typed.has("stolen")))
+            (this_computer(form, &setup, &offered, caller, STUDIO))
+            (form.checkbox("My old computer was stolen: end its client links, passwords and alerts", "stolen", "yes", typed.has("stolen")))
             button.button.main { "Find my library" }
             small { "Do you have only backup drives? " a href=(salvage::FORM) { "Rescue photos from drives" } "." }
         }
@@ -196,11 +201,11 @@ pub async fn replace(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
             (form.hidden("replaces", "yes"))
             (form.phrase(typed.exact("phrase")))
             (form.input("Address of the old computer", "address").typed(&typed).optional().hint("Leave it empty if both are on the same network."))
-            (this_computer(form, &setup, &offered, caller, "studio"))
+            (this_computer(form, &setup, &offered, caller, STUDIO))
             button.button.main { "Find my old computer" }
         }
     };
-    let about = "Leave the old one on, with its drives. Give this one the same place and another name, and choose its built-in drive.";
+    let about = "Leave the old one on, with its drives. Give this one the same place and another name.";
     step("This replaces my old computer", about, setup.form(REPLACE, &fields))
 }
 

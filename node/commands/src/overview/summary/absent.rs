@@ -30,7 +30,12 @@ pub(super) fn add(status: &StatusDoc, circumstances: &Circumstances, items: &mut
                 || (other.urgency <= Urgency::Progress && names(&other.text(), &silent.name))
         };
         match items.iter_mut().find(explains) {
-            Some(other) => other.related.push(item.line),
+            Some(other) => {
+                // A date in the future would contradict an item that asks for the drive or computer now.
+                let counts_until = silent.counts_until.clone().filter(|until| *until <= now);
+                let undated = SilentDoc { counts_until, ..silent.clone() };
+                other.related.push(public(&line(status, &undated, &now)));
+            }
             None => absent.push(item),
         }
     }

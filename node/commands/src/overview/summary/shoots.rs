@@ -159,7 +159,7 @@ fn without_originals(status: &StatusDoc) -> Option<Item> {
     (files > 0).then(|| {
         let line = format!("{} only in your backup.", counted(files, "file is", "files are"));
         let advice =
-            notice!("That is normal for earlier versions and culled photos. They have one copy less.");
+            notice!("That is normal for earlier versions, and for photos that you culled or deleted. They have one copy less.").offering(Step::Restore);
         Item::new(NO_ORIGINALS, Urgency::Note, line, &advice)
     })
 }

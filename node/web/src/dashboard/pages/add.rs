@@ -68,7 +68,7 @@ async fn add(page: Page, Extension(caller): Extension<Caller>) -> Shown {
         (upload::form(page.csrf(), shoot, is_trusted))
         @if page.is_owner() { (from_folders(&page, shoot)) }
         (list("Latest cards and folders", &taken, |begun| html! {
-            (item(&begun.title, moment(&rfc3339(begun.at_ms)))) a.button href=(begun.url()) { "See its lights" }
+            (item(&begun.title, moment(&rfc3339(begun.at_ms)))) a.button href=(begun.url()) { "Is it backed up?" }
         }))
         (shoots::suggestions(&glance))
     };

@@ -63,12 +63,20 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
             section.card.stack { @if let Some(failure) = now.failure() { (explained(&failure, page.may_decide())) } (again) }
         });
     };
+    let new_files = card.new_files().await;
+    if new_files > 0 {
+        let subject = format!("The card has {}.", counted(new_files, "new file", "new files"));
+        let about = "They were written after this import began. Read the card again to back them up.";
+        return Ok(
+            html! { (answer(Tone::Risk, &subject, "Keep the card", about)) section.card.stack { (again) } },
+        );
+    }
     // People format a card long after its job has ended, so it is judged whenever it is shown.
     let contents = begun.card.get().cloned().unwrap_or_default();
     let import = page.app().library().backlog.card_import_of(&contents.suspects);
     let judged = judge(page.app().library(), contents).await?;
     Ok(html! {
-        (ended(page, &which, card, done, &judged, import, again))
+        (ended(page, &which, card, done, &judged, accept(page, begun, done, import), again))
         @if done.stored && working::is_lacking(page) {
             (page.button("Get plain files for editing", working::HERE, &[("shoot", &done.shoot)]))
         }
@@ -96,7 +104,7 @@ fn ended(
     card: &Card,
     done: &IngestDoc,
     judged: &CardVerdict,
-    import: Option<u64>,
+    accept: Markup,
     again: Markup,
 ) -> Markup {
     let is_safe = judged.may_format();
@@ -106,11 +114,6 @@ fn ended(
     // Since the ingest, the owner may have accepted its damaged files or taken deleted ones back.
     let problems =
         done.sources.iter().filter_map(|source| source.problem.as_ref()).filter(|_| !is_whole || is_damaged);
-    let is_on = |source: &&IngestSourceDoc| {
-        done.files_damaged.iter().any(|file| Path::new(&file.path).starts_with(&source.path))
-    };
-    let to_accept = done.sources.iter().filter(|_| is_damaged && page.is_owner()).filter(is_on);
-    let import = import.map(|import| import.to_string()).unwrap_or_default();
     let light = |is_on| if is_on { Light::On } else { Light::Off };
     let about = html! {
         (which) " " (counted(done.files_new, "new file", "new files")) ", " (bytes(done.bytes)) "."
@@ -141,15 +144,27 @@ fn ended(
                 @if let Some(problem) = &copy.problem { p { "The working folder: " (sentence(problem)) } (details(problem, false)) }
             }
             div.row {
-                @if done.stored { a.button.main href={ "/shoots/" (in_url(&done.shoot)) } { "See the shoot" } }
                 @if !is_safe { (again) }
-                @for source in to_accept {
-                    (page.button("Accept the damaged files", LEAVE_OUT, &[("path", &source.path), ("import", &import)]))
-                }
+                @if is_damaged && page.is_owner() { (accept) }
+                @if done.stored { a.button.main[is_safe] href={ "/shoots/" (in_url(&done.shoot)) } { "See the shoot" } }
             }
         }
         (failed_files("These were not imported. If they cannot be read, try another card reader", &done.files_failed))
         (failed_files("Stored, but these files look damaged", &done.files_damaged))
+    }
+}
+
+/// A button for each source that has damaged files.
+fn accept(page: &Page, begun: &Begun, done: &IngestDoc, import: Option<u64>) -> Markup {
+    let has_damage = |source: &&IngestSourceDoc| {
+        done.files_damaged.iter().any(|file| Path::new(&file.path).starts_with(&source.path))
+    };
+    let import = import.map(|import| import.to_string()).unwrap_or_default();
+    html! {
+        @for source in done.sources.iter().filter(has_damage) {
+            @let fields = [("path", source.path.as_str()), ("import", &import), ("damaged", "yes"), ("job", &begun.id)];
+            (page.button("Accept the damaged files", LEAVE_OUT, &fields))
+        }
     }
 }
 
@@ -163,7 +178,11 @@ fn lights(card: &Card, first: Light, second: Light) -> Markup {
         (
             second,
             if card.is_whole { "Safe to format the card" } else { "Fully backed up" },
-            "All files have enough backups.",
+            if second == Light::On {
+                "All files have enough backups."
+            } else {
+                "Every file must be intact and have enough backups."
+            },
         ),
     ];
     html! {

@@ -152,7 +152,7 @@ pub fn when_and_where(page: &Page, history: &HistoryDoc, only: &str) -> Markup {
     let hint = "A folder on this computer. Existing files are not overwritten.";
     page.form(RESTORE, &|form| html! {
         (form.hidden("of", &history.folder)) (form.hidden("from", &history.node)) (form.hidden("only", only))
-        div.row { (form.select("From when", "time", &times, "")) (form.input("Or the end of any day", "day").kind("date").optional()) }
+        div.row { (form.select("From when", "time", &times, "")) (form.input("Or choose a day", "day").kind("date").optional()) }
         (picker::folder(form.input("Into the folder", "folder").optional().hint(hint)))
         div.row {
             button.button.main[here.is_none()] { "Restore a copy there" }

@@ -66,7 +66,7 @@ async fn part(page: Page) -> Shown {
         FolderChoice { folder: Some(query.required_name("of")?), from: query.text("from"), as_of: None };
     let all = page.ask(FolderHistory { choice }).await?.folders;
     let body = html! {
-        (heading(only.rsplit('/').next().unwrap_or(only), "Choose the version and the destination. The current file stays in your backup."))
+        (heading(only.rsplit('/').next().unwrap_or(only), "Choose the version and the destination. Every version stays in your backup."))
         @for one in all.iter().take(1) { section.card.stack.narrow { (history::when_and_where(&page, one, only)) } }
     };
     page.show("Get it back", body)

@@ -16,12 +16,15 @@ use crate::dashboard::pages::{line, moving, recovery_plan};
 use crate::dashboard::task::{Asked, Task};
 use crate::fields::Fields;
 use crate::notice::{advised, details, pages_of, paragraph, sentence};
+use crate::text::in_url;
 use crate::widgets::item;
 
 /// Files and folders that are named as not backed up.
 const MAX_GAPS: usize = 10;
 /// Messages that are shown for one cause.
 const MAX_RELATED: usize = 20;
+
+const DAMAGED_FILES: &str = "damaged-files";
 
 pub const ACCEPT: &str = "/recover/history/accept";
 pub const LEAVE_OUT: &str = "/settings/folders/leave-out";
@@ -58,6 +61,7 @@ fn entry(page: &Page, glance: &Glance, item: &Item) -> Entry {
         } @else {
             @if !rest.is_empty() { p { (sentence(&rest)) } }
             @if item.cause == UNREADABLE && page.is_owner() { (accept_unreadable(page)) }
+            @if item.cause == DAMAGED_FILES && page.is_owner() { (damaged_files(page)) }
             (details(&text, page.may_decide()))
             @for (label, path) in pages { a.button href=(path) { (label) } }
         }
@@ -92,6 +96,21 @@ fn accept_unreadable(page: &Page) -> Markup {
     page.button("I have checked the settings", ACCEPT, &[("unreadable", "on")])
 }
 
+/// The button accepts only the files that are listed.
+fn damaged_files(page: &Page) -> Markup {
+    let paths = page.app().library().backlog.suspects();
+    let listed = Vec::from_iter(paths.iter().take(MAX_GAPS).map(|path| ("path", path.as_str())));
+    html! {
+        @if !listed.is_empty() {
+            ul.list {
+                @for (_, path) in &listed { li { (path) } }
+                @if paths.len() > listed.len() { li.soft { "and " (paths.len() - listed.len()) " more" } }
+            }
+            (page.button("Accept these damaged files", LEAVE_OUT, &[&listed[..], &[("damaged", "yes")]].concat()))
+        }
+    }
+}
+
 fn not_backed_up(page: &Page, backlog: &BacklogDoc) -> Markup {
     let named = &backlog.named[..backlog.named.len().min(MAX_GAPS)];
     let more = backlog.files.saturating_sub(named.iter().map(|gap| gap.files).sum());
@@ -113,9 +132,11 @@ fn not_backed_up(page: &Page, backlog: &BacklogDoc) -> Markup {
 }
 
 pub fn leave_out(fields: &Fields) -> Asked {
-    let paths = Vec::from_iter(fields.name("path"));
+    let paths = fields.all("path");
     let card_import = fields.exact("import").parse().ok();
-    Ok(Task::new("Leaving files out", "/", WatchLeaveOut { paths, card_import }))
+    let title = if fields.has("damaged") { "Accepting the damaged files" } else { "Leaving files out" };
+    let back = fields.text("job").map_or("/".into(), |job| format!("/jobs/{}", in_url(&job)));
+    Ok(Task::new(title, &back, WatchLeaveOut { paths, card_import }))
 }
 
 pub fn why_and_remedy(page: &Page, reason: &Option<String>, remedy: &Option<Notice>) -> Markup {

@@ -52,12 +52,12 @@ fn choices(form: &Form, bucket: &BucketDoc) -> Markup {
     let lock = item(
         "Lock it against thieves",
         format!(
-            "Nobody can erase it for {days}, not even you, and the lock is renewed. You pay for deleted photos up to {days} longer. The bucket needs Object Lock."
+            "Nobody can erase it for {days}, not even you, and the lock is renewed. You pay for deleted photos up to {days} longer. Turn on Object Lock at your provider first."
         ),
     );
     let whole = item(
         "Keep a whole copy there",
-        "The bucket alone can then restore everything. It needs as much space as your photos.",
+        "With one off-site place, the bucket gets a whole copy anyway. Tick this to keep it so when you add more places.",
     );
     html! { (form.checkbox(lock, "lock", &seconds.to_string(), bucket.lock_seconds > 0)) (form.checkbox(whole, "whole", "yes", bucket.whole)) }
 }

@@ -8,7 +8,7 @@ use safelight_commands::nodes::address::NodeAddress;
 use safelight_commands::serving::facts;
 use safelight_commands::volume::{VolumeEject, VolumeGoneDoc};
 use safelight_common::VolumeName;
-use safelight_common::units::moment;
+use safelight_common::units::{counted, moment};
 
 use super::{about_computer, about_drive, computer_state, drive_name, drive_state, own, room};
 use crate::dashboard::Routes;
@@ -100,6 +100,12 @@ async fn drive(page: Page, Path(id): Path<String>) -> Shown {
         (heading(&name, html! { (badge(drive_state(drive))) " " (about_drive(drive)) }))
         section.card.stack {
             (room(drive, html! { small { "Last read and checked: " (drive.scrubbed.as_deref().map_or("not yet".into(), moment)) } }))
+            @if drive.scrubbed_bad > 0 {
+                p {
+                    "That check found " (counted(drive.scrubbed_bad, "damaged piece", "damaged pieces"))
+                    ". Safelight repairs damage automatically. If it happens again, replace this drive."
+                }
+            }
             (own::limit(&page, drive))
             @if drive.path.is_some() && page.is_owner() { (page.button("Get it ready to unplug", "/places/eject", &[("drive", &id)])) }
         }

@@ -171,7 +171,7 @@ async fn shoot(page: Page, Path(id): Path<String>) -> Shown {
 fn survives(shoot: &ShootDoc) -> String {
     let drives = shoot.rule.copies.survives_volumes;
     match shoot.readable_now && drives > 0 && shoot.sites.iter().all(|site| site.survives) {
-        true => format!(" · any place, or any {} can be lost", counted(drives, "drive", "drives")),
+        true => format!(" · survives losing one place or {}", counted(drives, "drive", "drives")),
         false => String::new(),
     }
 }

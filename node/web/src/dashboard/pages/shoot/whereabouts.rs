@@ -16,7 +16,7 @@ const SQUARES: u32 = 12;
 pub async fn drawing(page: &Page, view: &ShootView, shoot: &ShootDoc, status: &StatusDoc) -> Shown {
     let shares = facts::drive_shares(page.app().engine(), view.ids.clone()).await?;
     Ok(html! {
-        small { "A full row is enough to rebuild the shoot. All its pieces take " (bytes(shoot.stored_bytes)) "." }
+        small { "A drive with a full row can restore this shoot by itself. All backups of it take " (bytes(shoot.stored_bytes)) "." }
         @for place in &shoot.sites {
             div.row {
                 strong { (place.site) }
