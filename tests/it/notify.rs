@@ -246,7 +246,7 @@ fn mail_comes_encrypted_and_a_wrong_password_is_told_without_being_shown() {
         }
         assert_eq!(server.mails().iter().filter(|mail| mail.contains(OLD_DRIVE)).count(), 1);
     }
-    cluster.ask("studio", &words!["notify", "test"]).refused(&["nobody", "notify add"]);
+    cluster.ask("studio", &words!["notify", "test"]).refused(&["no alerts", "notify add"]);
 }
 
 #[cfg(target_os = "linux")]

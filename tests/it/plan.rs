@@ -158,7 +158,7 @@ fn losses_and_newcomers_are_foreseen() {
         .ask("studio", &words!["plan", "add", "/media/not-bought-yet"])
         .refused(&["no folder", "capacity"]);
     let known = cluster.volume("studio", "hdd");
-    cluster.ask("studio", &words!["plan", "add", known]).refused(&["library already"]);
+    cluster.ask("studio", &words!["plan", "add", known]).refused(&["already belongs to a library"]);
     cluster.ask("studio", &words!["plan", "lose", "nobody"]).refused(&["nobody", "safelight nodes"]);
     cluster.ask("studio", &words!["plan", "lose", "--site", "moon"]).refused(&["moon"]);
     cluster.ask("friend", &words!["plan", "retire", "nobody"]).refused(&["nobody"]);

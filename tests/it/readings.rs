@@ -190,10 +190,11 @@ fn empty_and_zeroed_photos_in_a_folder_are_not_backed_up_and_replace_nothing() {
 fn damaged_files_in_several_folders_are_accepted_on_the_overview() {
     let cluster = Cluster::easily_safe();
     let archive = cluster.place("archive");
+    let half = photo(2).len() / 2;
     give(&archive, "Smith/1.JPG", &photo(1));
-    give(&archive, "Smith/2.JPG", b"");
+    give(&archive, "Smith/2.JPG", &photo(2)[..half]);
     give(&archive, "Jones/3.JPG", &photo(3));
-    give(&archive, "Jones/4.JPG", b"");
+    give(&archive, "Jones/4.JPG", &photo(4)[..half]);
     cluster.ask("studio", &words!["ingest", archive, "--shoot-per-folder"]).json();
     assert!(warns(&cluster.status("studio"), "2 files looked damaged"));
 
@@ -202,7 +203,9 @@ fn damaged_files_in_several_folders_are_accepted_on_the_overview() {
         let page = owner.get("/").text();
         if page.contains("Accept these damaged files") { Ok(page) } else { Err(page) }
     });
-    let values = page.split(r#"name="path" value=""#).skip(1);
+    let (before, _) = page.split_once("Accept these damaged files").expect("the button");
+    let (_, form) = before.rsplit_once("<form").expect("its form");
+    let values = form.split(r#"name="path" value=""#).skip(1);
     let fields = Vec::from_iter(values.filter_map(|rest| Some(("path", rest.split_once('"')?.0))));
     assert_eq!(fields.len(), 2, "{page}");
     owner.post("/settings/folders/leave-out", &fields);

@@ -91,7 +91,7 @@ fn a_removed_vault_is_made_up_for_and_cannot_come_back() {
         removed["adopted"].as_u64().is_some_and(|adopted| adopted >= 2),
         "its own roll stays: {removed:#}"
     );
-    assert!(removed["can"][0].as_str().is_some_and(|what| what.contains("cannot read")), "{removed:#}");
+    assert!(removed["can"][0].as_str().is_some_and(|what| what.contains("not read them")), "{removed:#}");
     assert!(removed["cannot"].as_array().is_some_and(|what| what.len() >= 2), "{removed:#}");
     shut_out(&cluster, "studio", "friend", &id);
     let digits: String = id.as_str().expect("an id").chars().take(12).collect();

@@ -57,7 +57,7 @@ fn two_people_compare_a_code_before_a_studio_comes_in() {
 
     // Somebody else has the code: no use, and the owner is told.
     cluster.join_with("thief", &code, &["hdd"]).refused(&["another computer used this invite"]);
-    inviter.until("Careful: thief at thief came with the same code");
+    inviter.until("Warning: thief at thief tried to use the same");
 
     newcomer.enter("y");
     newcomer.until("waiting for the people at studio");
@@ -88,7 +88,7 @@ fn no_on_the_inviting_screen_ends_the_invite() {
     asked(&inviter, "Does it show ");
     inviter.enter("");
     let (exit, screen) = inviter.finish();
-    assert!(exit == Some(1) && screen.contains("attic at attic was not let in"), "{screen}");
+    assert!(exit == Some(1) && screen.contains("attic at attic was refused"), "{screen}");
     let reply = newcomer.finish();
     reply.refused(&["refused there. Ask for a new one"]);
     assert!(reply.err.contains("The short code is "), "{reply:#?}");
@@ -177,7 +177,7 @@ fn without_a_terminal_a_studio_waits_for_its_short_code() {
 
     // Somebody else has the code: no use, and the owner is told.
     cluster.join_with("thief", &code, &["hdd"]).refused(&["another computer used this invite"]);
-    told(&cluster, "Careful: thief at thief came with the same code");
+    told(&cluster, "Warning: thief at thief tried to use the same");
 
     // As two words, as it is read out.
     let mut args = words!["invite-answer"].to_vec();

@@ -38,7 +38,7 @@ fn paths_in_the_library_have_slashes_and_a_placeholder_is_told_and_not_counted()
     photos::write(&card, "DCIM/100CANON/.IMG_2.CR3.icloud", b"bplist00");
     let ingest = cluster.ask("studio", &words!["ingest", card, "--shoot", "Smith"]).exit(3);
     assert_eq!(tally(&ingest), [1, 0, 0, 1]);
-    assert!(column(&ingest["files_failed"], "error")[0].contains("in a cloud"), "{ingest}");
+    assert!(column(&ingest["files_failed"], "error")[0].contains("only in the cloud"), "{ingest}");
     assert_ne!(cluster.status("studio")["verdict"], "safe");
     let files = cluster.ask("studio", &words!["files", "Smith"]).done();
     assert_eq!(column(&files["files"], "path"), ["DCIM/100CANON/IMG_1.CR3"]);

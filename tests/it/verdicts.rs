@@ -33,11 +33,11 @@ fn one_volume_takes_photos_in_and_says_that_it_is_not_enough() {
     let reason = shoot["reason"].as_str().expect("a counterexample");
     let count = went.len().to_string();
     assert!(
-        reason.contains("Lose") && reason.contains(&count) && reason.contains("Smith wedding"),
+        reason.contains("If you lost") && reason.contains(&count) && reason.contains("Smith wedding"),
         "{reason}"
     );
     let remedy = shoot["remedy"].as_str().expect("a remedy");
-    assert!(remedy.contains("add") && remedy.contains("drive") && remedy.contains("GB"), "{remedy}");
+    assert!(remedy.contains("add") && remedy.contains("drive") && remedy.contains("off-site"), "{remedy}");
 
     // Not safe is not lost: everything is there.
     let to = cluster.place("back");

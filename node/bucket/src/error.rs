@@ -113,9 +113,11 @@ impl Explain for BucketError {
             }
             Self::WrongKeys => {
                 return Some(notice!(
-                    "check the key id, the secret and the address, or make new keys at the provider. A bucket that you \
-                     have added takes them {}",
-                    terminal("with `safelight bucket set NAME --keys-file FILE`", "under Places")
+                    "check the key id, the secret and the address, or make new keys at the provider{}",
+                    terminal(
+                        ". To change the keys of a bucket that you have added: `safelight bucket set NAME --keys-file FILE`",
+                        ""
+                    )
                 ));
             }
             Self::WrongRegion { .. } => "use the endpoint and region that the provider shows for this bucket",

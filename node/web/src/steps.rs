@@ -52,7 +52,7 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         AnswerInvite | ConfirmInvite { .. } => ("Answer it", "/places/add"),
         RefuseInvite => ("Refuse it", "/places/add"),
         Trash => ("See the trash", "/trash"),
-        ReleaseBrake => ("Confirm it", "/trash"),
+        ReleaseBrake => ("Review it", "/trash"),
         Undelete => ("Restore from the trash", "/trash"),
         Restore | RestoreAll | RefillFile { .. } => ("Restore photos", "/recover"),
         Drill { .. } => ("Test a restore", "/recover#drill"),

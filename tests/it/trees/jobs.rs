@@ -177,7 +177,7 @@ fn one_file_goes_back_alone() {
     let back =
         |path: &str| cluster.ask("studio", &words!["working", "restore", "--as-of", morning, "--only", path]);
     back("Smith/IMG_1.xmp").done();
-    assert!(back("Smyth").out.contains("nothing at 'Smyth'"));
+    assert!(back("Smyth").out.contains("did not contain 'Smyth'"));
     assert_eq!(
         ["IMG_1.xmp", "IMG_2.xmp"].map(|name| fs::read_to_string(work.join("Smith").join(name)).expect(name)),
         ["as shot", "a preset"]

@@ -23,7 +23,7 @@ fn whole_paths_work_however_they_were_copied_and_other_patterns_say_if_they_matc
 
     assert!(exclude("Export/Web/").contains("**/Export/Web/"));
     write(&work, "Job 1/d.jpg", b"another job");
-    assert!(exclude("Job [1]").contains("Brackets"));
+    assert!(exclude("Job [1]").contains("Square brackets"));
     cluster.ask("studio", &words!["watch", "exclude", "--remove", "Job [1]"]).done();
     assert!(exclude("*.TIF").contains("matches nothing"));
     for (pattern, path) in &whole {

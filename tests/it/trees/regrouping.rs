@@ -176,7 +176,7 @@ fn the_page_offers_to_split_a_card_at_a_gap_of_hours() {
 fn the_page_of_a_card_stops_saying_safe_to_format_when_the_card_gets_new_files() {
     let cluster = Cluster::easily_safe();
     let card = cluster.place("media/NIKON");
-    let Some(_card) = card_of_two_jobs(&cluster, &card) else { return };
+    let Some(plugged) = card_of_two_jobs(&cluster, &card) else { return };
     let owner = Http::of(&cluster, "studio");
     let path = serde_json::json!(card).to_string();
     let job = owner.post("/add/card", &[("card", &path), ("shoot", "Jones")]);
@@ -184,6 +184,13 @@ fn the_page_of_a_card_stops_saying_safe_to_format_when_the_card_gets_new_files()
     eventually(|| Some(page()).filter(|page| page.contains("<em>safe to format")).ok_or_else(page));
 
     write(&card, "DCIM/101NIKON/later.NEF", b"written after the import");
-    let page = page();
-    assert!(page.contains("The card has 1 new file") && !page.contains("<em>safe to format"), "{page}");
+    let expect_warning = |words: &str| {
+        let page = page();
+        assert!(page.contains(words) && !page.contains("<em>safe to format"), "{page}");
+    };
+    expect_warning("The card has 1 new file");
+    write(&card, "DCIM/100NZ6/DSC_1.NEF", &noise(75, 1, 2_000));
+    expect_warning("The card has 2 new files");
+    drop(plugged);
+    expect_warning("The card has 2 new files");
 }

@@ -48,7 +48,8 @@ fn elsewhere(node: &Node) -> impl Iterator<Item = Notice> {
                 (node.name_of(&host), bytes(info.waits), node.name_of(&bucket.tender));
             return notice!(
                 "bucket-awaits-consent",
-                "The bucket {} still keeps {} that you no longer need. To erase them, confirm on {}: {}",
+                "The bucket {} still keeps {} of deleted photos or spare copies. Safelight never erases a copy that your \
+                 photos need. To erase the rest, confirm on {}: {}",
                 public(&name),
                 public(&waits),
                 public(&tender),

@@ -11,8 +11,8 @@ pub enum RecoverError {
     #[error("{reason}")]
     NoWayIn { reason: String },
     #[error(
-        "no computer of your library was found on this network. Enter the address of one that survived; nothing \
-         was created"
+        "no computer of your library was found on this network. Enter the address of one that survived, or the \
+         details of your cloud storage; nothing was created"
     )]
     NoPeer,
     #[error("{reason}")]

@@ -372,7 +372,7 @@ async fn hear(engine: &Arc<Engine>, peers: &[NodeId], reporter: &Reporter) -> Re
             deadline = quiet + reporter.patience();
         }
         reporter.progress(Progress {
-            phase: "reading the library from your other computers".into(),
+            phase: "reading the list of your photos".into(),
             note: Some(format!("{records} entries; {missing} lists of files to come")),
             ..Progress::default()
         });

@@ -307,9 +307,10 @@ fn obstacles(app: &App, survey: &Survey, status: &StatusDoc, lacks_shards: bool)
             Step::RemoveStolen { id: old.id.short() }
         ));
     }
-    all.extend(
-        status.buckets.iter().filter(|bucket| !bucket.tender_answers).filter_map(|bucket| bucket.trouble()),
-    );
+    let unread = status.buckets.iter().filter(|bucket| !bucket.tender_answers);
+    let bucket_troubles = Vec::from_iter(unread.filter_map(|bucket| bucket.trouble()));
+    let awaits_bucket = !bucket_troubles.is_empty();
+    all.extend(bucket_troubles);
     let unreadable = Vec::from_iter(status.shoots.iter().filter(|shoot| !shoot.readable_now));
     let is_reading_a_bucket = app.engine.buckets().iter().any(|(_, tended)| tended.is_surveying());
     if is_reading_a_bucket && !unreadable.is_empty() {
@@ -329,6 +330,7 @@ fn obstacles(app: &App, survey: &Survey, status: &StatusDoc, lacks_shards: bool)
                 && survey.plan.gives_up.iter().all(|id| id.to_string() != volume.node)
         });
         let remedy = match first.remedy.clone() {
+            _ if awaits_bucket => notice!("Add your bucket again first. Your photos may all be there."),
             Some(remedy) if is_a_drive_missing || !survey.plan.waits_for.is_empty() => remedy,
             _ => notice!(
                 "If a backup drive has survived, add it. Otherwise import those photos again from their cards. \

@@ -10,6 +10,7 @@ mod glance;
 mod jobs;
 mod page;
 mod pages;
+mod reader;
 mod retry;
 mod rights;
 mod task;

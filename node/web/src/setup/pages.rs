@@ -171,8 +171,7 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
     let fields = |form: &Form| {
         html! {
             (form.phrase(typed.exact("phrase")))
-            (form.input("Address of a computer that survived", "address").typed(&typed).optional()
-                .hint("It is on your recovery kit, and on your friend's Safelight page. Leave it empty if that computer is on this network, or if you use cloud storage."))
+            h2 { "Where is your backup?" }
             details #bucket open[typed.has("bucket")] {
                 summary { "My backup is in cloud storage (a bucket)" }
                 div.stack {
@@ -182,6 +181,8 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
                         .hint("Such as 2026-11-21 14:30. Whatever was written into the bucket later is ignored."))
                 }
             }
+            (form.input("Address of a computer that survived", "address").typed(&typed).optional()
+                .hint("It is on your recovery kit, and on your friend's Safelight page. Leave it empty if that computer is on this network, or if your backup is in cloud storage."))
             (this_computer(form, &setup, &offered, caller, STUDIO))
             (form.checkbox("My old computer was stolen: end its client links, passwords and alerts", "stolen", "yes", typed.has("stolen")))
             button.button.main { "Find my library" }

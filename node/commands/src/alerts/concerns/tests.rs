@@ -2,6 +2,8 @@ use safelight_proto::id::LibraryId;
 use serde_json::{Value, json};
 
 use super::*;
+use crate::alerts::book::{Due, Phase};
+use safelight_common::units::rfc3339;
 
 const NOW: u64 = 1_800_000_000_000;
 const DAY: u64 = 86_400_000;

@@ -7,11 +7,13 @@ use safelight_common::units::{moment, rfc3339, short};
 use safelight_common::{Notice, Step};
 use safelight_library::remedy::drive_label;
 
+use super::shoots::UNPROTECTED;
 use super::{Circumstances, Item, RECOVERY, Urgency};
 use crate::overview::concerns::RelianceKind;
 use crate::overview::document::{SilentDoc, SilentKind, StatusDoc};
 
 const ABSENT: &str = "absent";
+const DRIVE_FAULTS: [&str; 3] = ["drive-erased", "drive-failed", "drive-full"];
 
 pub(super) fn add(status: &StatusDoc, circumstances: &Circumstances, items: &mut Vec<Item>) {
     let now = rfc3339(circumstances.now_ms);
@@ -25,11 +27,17 @@ pub(super) fn add(status: &StatusDoc, circumstances: &Circumstances, items: &mut
             &Notice::default().offering(step),
         );
         let is_former = circumstances.former_studios.contains(&silent.id);
+        if is_former && items.iter().any(|other| other.cause == RECOVERY) {
+            // The recovery rebuilds these backups. Nobody can turn on the computer that it replaces.
+            items.retain(|other| other.cause != UNPROTECTED || !names(&other.advice, &silent.name));
+        }
         let explains = |other: &&mut Item| {
             (is_former && other.cause == RECOVERY)
                 || (other.urgency <= Urgency::Progress && names(&other.text(), &silent.name))
         };
         match items.iter_mut().find(explains) {
+            // A drive that was erased or has failed is silent too, but is not unplugged.
+            Some(other) if DRIVE_FAULTS.contains(&other.cause.as_str()) => {}
             Some(other) => {
                 // A date in the future would contradict an item that asks for the drive or computer now.
                 let counts_until = silent.counts_until.clone().filter(|until| *until <= now);

@@ -100,7 +100,12 @@ pub fn of_concern(status: &StatusDoc, concern: &ConcernDoc) -> Headline {
         (concerns::BACKLOG, _) => (counted(status.not_backed_up.files, "file is", "files are"), files_state),
         (concerns::BACKLOG_ELSEWHERE, Some(other)) => {
             let has = if other.online { "has" } else { "last had" };
-            (format!("{} {has} {}", other.name, counted(other.files, "file", "files")), files_state)
+            let subject = format!("{} {has} {}", other.name, counted(other.files, "file", "files"));
+            if !other.online && !is_risk {
+                // Nothing is under way while that computer is off.
+                return (Tone::Quiet, subject, files_state);
+            }
+            (subject, files_state)
         }
         (concerns::UPLOADS, _) => ("Some uploads are".into(), "not stored yet"),
         (concerns::UNREADABLE, _) => ("This computer".into(), "needs you"),
@@ -115,7 +120,9 @@ pub fn of_concern(status: &StatusDoc, concern: &ConcernDoc) -> Headline {
 
 /// "Backed up" is said only of a safe library. Otherwise the newest files may be on this computer alone.
 pub(super) fn last_backup(status: &StatusDoc, circumstances: &Circumstances) -> String {
-    if let Some(last) = status.last_answer.as_ref().filter(|_| !status.shoots.is_empty()) {
+    // A computer that was just recovered has never seen another one.
+    let last_answer = status.last_answer.as_ref().filter(|last| last.at.is_some() || last.safe > 0);
+    if let Some(last) = last_answer.filter(|_| !status.shoots.is_empty()) {
         let when = last.at.as_deref().map(|at| format!(" ({})", moment(at))).unwrap_or_default();
         let all = counted(status.shoots.len() as u64, "shoot", "shoots");
         return format!("Safe when another computer was last online{when}: {} of {all}.", number(last.safe));

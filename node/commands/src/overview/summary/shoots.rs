@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use safelight_common::notice::public;
 use safelight_common::units::{counted, number, sample};
 use safelight_common::{Notice, Step, Verdict, notice};
 use safelight_library::originals::evidence::{ORIGINALS_FAULT, ORIGINALS_MISSING};
@@ -13,7 +14,7 @@ use crate::overview::document::StatusDoc;
 
 pub(super) const UNREADABLE: &str = "shoots-unreadable";
 pub(super) const NO_ORIGINALS: &str = "no-originals";
-const UNPROTECTED: &str = "shoots-unprotected";
+pub(super) const UNPROTECTED: &str = "shoots-unprotected";
 const NO_OFF_SITE_RULE: &str = "no-off-site-rule";
 
 /// In order of importance.
@@ -151,7 +152,8 @@ fn without_originals(status: &StatusDoc) -> Option<Item> {
     if !names.is_empty() {
         let line = format!("No originals of {} are on this computer.", sample(&names));
         let advice = notice!(
-            "Those photos have one copy less, so keep any cards that you still have. To put the files into a folder: {}",
+            "In all, {} one copy less, so keep any cards that you still have. To put the files into a folder: {}",
+            public(&counted(files, "file has", "files have")),
             Step::RestoreShoot
         );
         return Some(Item::new(NO_ORIGINALS, Urgency::Advice, line, &advice));

@@ -96,7 +96,7 @@ const NOTES: &[&str] = &[
 ];
 
 /// Each entry names the causes that explain a problem best, and the causes that only repeat it.
-const DUPLICATES: [(&[&str], &[&str]); 5] = [
+const DUPLICATES: [(&[&str], &[&str]); 6] = [
     (
         &[RECOVERY],
         &[
@@ -107,6 +107,7 @@ const DUPLICATES: [(&[&str], &[&str]); 5] = [
             shoots::NO_ORIGINALS,
         ],
     ),
+    (&[super::BUCKET_UNREAD], &["bucket-out-of-reach"]),
     (MISSING_FILES, &[ORIGINALS_MISSING]),
     (&["ransomware"], &["folder-files-missing", "working-files-missing", ORIGINALS_MISSING, BACKLOG]),
     (&[BACKLOG], &["watched-folder", "working-folder", "uploads-waiting"]),

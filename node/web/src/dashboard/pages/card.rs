@@ -16,7 +16,7 @@ use super::overview::concerns::LEAVE_OUT;
 use super::working;
 use crate::dashboard::jobs::Begun;
 use crate::dashboard::page::{Page, Shown};
-use crate::dashboard::task::Card;
+use crate::dashboard::reader::Card;
 use crate::frame::explained;
 use crate::job::JobDoc;
 use crate::notice::{advised, details, noted, paragraph, sentence};
@@ -124,7 +124,12 @@ fn ended(
             (true, true) if !card.is_whole => (answer(Tone::Safe, "This folder is", "safe", html! {
                 (about) " " strong { "If it is on a card, format that card only if nothing else is on it." }
             })),
-            (true, true) => (answer(Tone::Safe, "The card is", "safe to format", about)),
+            (true, true) if card.has_seen_another() => (answer(Tone::Quiet, "A card was inserted since.", "Check which one you format", html! {
+                "The earlier card was fully backed up. " (about) " If you are unsure, add the card again first."
+            })),
+            (true, true) => (answer(Tone::Safe, "The card is", "safe to format", html! {
+                (about) " If you take more photos on it, add it again first."
+            })),
             (true, false) if is_damaged => (answer(Tone::Risk, "Some files look damaged.", "Keep the card", about)),
             (true, false) => (answer(Tone::Risk, "Not safe yet.", "Keep the card", about)),
             (false, _) => (answer(Tone::Risk, "Some files were not imported.", "Keep the card", about)),

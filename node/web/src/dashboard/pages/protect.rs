@@ -121,11 +121,21 @@ fn line(
     html! {
         (item(label(now_at), format!("{seen} · {path}")))
         @if *is_gone {
-            (page.button("Put all its files back here", ANEW, &[("watched", &path)]))
+            (put_back(page, &path))
         } @else if state.missing > 0 && state.unplugged_since_ms.is_none() && !is_recovering {
             (page.button(&if *holds_damage { format!("Repair {files}") } else { format!("Put {files} back") }, REFILL, &[("watched", &path)]))
         }
     }
+}
+
+fn put_back(page: &Page, folder: &str) -> Markup {
+    page.button("Put all its files back here", ANEW, &[("watched", folder)])
+}
+
+/// The button that restores `path`, if that is a protected folder which is gone.
+pub fn put_back_if_gone(page: &Page, path: &str) -> Option<Markup> {
+    let all = folders::protected(page.app());
+    all.iter().any(|one| one.is_gone && one.now_at.as_os_str() == path).then(|| put_back(page, path))
 }
 
 fn protect(fields: &Fields) -> Asked {

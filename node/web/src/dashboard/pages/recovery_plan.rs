@@ -16,7 +16,7 @@ use safelight_commands::recovery_plan::RecoveryPlan;
 use safelight_commands::recovery_plan::document::{FolderDoc, FolderState, RecoveryDoc};
 use safelight_commands::serving::folders::{RecoveryProgress, may_need_recovery, recovery_progress};
 use safelight_common::units::{about, bytes, counted};
-use safelight_common::{Notice, Verdict};
+use safelight_common::{Notice, Step, Verdict};
 
 use super::{history, job, recover};
 use crate::dashboard::Routes;
@@ -87,6 +87,9 @@ async fn recovery(mut page: Page) -> Shown {
             }
         } @else {
             div #survives .parts data-live { (recover::what_survives(&glance)) (deleted) (job::running(&page)) }
+            @for bucket in plan.cautions.iter().filter(|caution| asks_for_bucket(caution)) {
+                section.card.stack { h2 { "What to do first" } (advised(bucket, true, true)) }
+            }
             (list("Which computer does this one replace?", &plan.candidates, |one| html! {
                 (item(&one.name, one.describe())) (link(&one.id, &one.name))
             }))
@@ -97,7 +100,7 @@ async fn recovery(mut page: Page) -> Shown {
             @if has_begun && is_waiting(&plan) {
                 (page.fold("folders", "Choose other destinations", &|| page.form(CONFIRM, &|form| fields(form, &plan))))
             }
-            @if has_files { (page.fold("copy", "Restore shoots that were in none of these folders", &copy)) }
+            @if has_files { (page.fold("copy", "Also copy every shoot into one folder", &copy)) }
             (history::taken_over(&page))
             (fold("notes", "Notes from the recovery", html! {
                 @for note in &notes { (paragraph(note)) }
@@ -128,6 +131,10 @@ async fn without_plan(page: &Page, glance: &Glance) -> Shown {
         (list("Notes from the recovery", &notes::recent(page.app().engine()), |note| paragraph(note)))
     };
     page.show("Recover", body)
+}
+
+fn asks_for_bucket(caution: &Notice) -> bool {
+    caution.steps().any(|step| matches!(step, Step::TakeBucket { .. }))
 }
 
 fn is_restoring(plan: &RecoveryDoc) -> bool {
@@ -243,7 +250,7 @@ fn fields(form: &Form, plan: &RecoveryDoc) -> Markup {
         @for sentence in plan.summary() { p { (sentence) } }
         @for one in &plan.waits_for { (form.checkbox(format!("{} is gone for good, too", one.describe()), "gone", &one.id, false)) }
         @for (at, folder) in open.iter().enumerate() { (folder_field(form, folder, at)) }
-        @for caution in &plan.cautions { (paragraph(caution)) }
+        @for caution in plan.cautions.iter().filter(|caution| !asks_for_bucket(caution)) { (paragraph(caution)) }
         @if open.is_empty() {
             button.button.main { "Rebuild my backup" }
         } @else {

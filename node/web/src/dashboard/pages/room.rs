@@ -1,5 +1,7 @@
 //! Making room: jobs leave their folders, and old versions the backup.
 
+use std::collections::BTreeSet;
+
 use axum::Router;
 use axum::response::Redirect;
 use axum::routing::{get, post};
@@ -102,9 +104,10 @@ async fn room(page: Page) -> Shown {
     }
     jobs.sort_by_key(|(shoot, ..)| shoot.date_ms());
     let title = if is_narrowed {
-        "Safe jobs on the full drive, oldest first"
+        let drives = BTreeSet::from_iter(folders.iter().map(folder_drive));
+        format!("Safe jobs on {}, oldest first", listed(&Vec::from_iter(drives)))
     } else {
-        "Safe jobs in your folders, oldest first"
+        "Safe jobs in your folders, oldest first".into()
     };
     let body = html! {
         (heading("Make room", "Safelight removes a job from its folder only after checking every file against your backup. You can restore it at any time."))
@@ -116,9 +119,9 @@ async fn room(page: Page) -> Shown {
             }
         }
         @if jobs.is_empty() && (!is_narrowed || !folders.is_empty()) {
-            p.card { @if is_narrowed { "The full drive has no safe job to remove." } @else { "Your connected folders have no safe job to remove." } }
+            p.card { @if is_narrowed { "The full drive has no safe job to remove. Only jobs that are fully backed up can be removed." } @else { "Your connected folders have no safe job to remove." } }
         }
-        (list(title, &jobs, |(shoot, share, folder)| {
+        (list(&title, &jobs, |(shoot, share, folder)| {
             let is_a_copy = shoot.doc.files_without_original.is_some();
             html! {
                 (item(shoot.name(), html! { (files_and_bytes(share.files, share.bytes)) " in " (folder) "." @if is_a_copy { " These files are one of its copies." } }))

@@ -10,9 +10,11 @@ use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use safelight_commands::config::ConfigSet;
+use safelight_commands::overview::summary::split_first;
 use safelight_commands::trash::ListTrash;
 use safelight_commands::trash::document::{DeletedDoc, UndeletionDoc};
 use safelight_commands::trash::undelete::Undelete;
+use safelight_common::Step;
 use safelight_common::units::{about, counted, moment};
 use safelight_library::browse::album;
 use safelight_library::cache::albums::{Album, AlbumFile};
@@ -35,6 +37,9 @@ const LINES_ON_A_PAGE: usize = 100;
 const MAX_PICTURED_SHOOTS: usize = 24;
 /// Pictures of a shoot that was deleted whole.
 const MAX_PICTURES: usize = 6;
+
+/// The warning about data in a bucket that is erased only after the owner confirms.
+const AWAITS_CONSENT: &str = "bucket-awaits-consent";
 
 pub fn routes() -> Routes {
     let release = act(|_| {
@@ -60,6 +65,9 @@ async fn trash(page: Page) -> Shown {
     }
     let title = if shown.is_empty() { "The trash is empty" } else { "Trash" };
     let time = about(Duration::from_secs(trash.quarantine_seconds));
+    let glance = page.glance().await?;
+    let mut awaiting = glance.status.warnings.iter().filter(|warning| warning.code() == AWAITS_CONSENT);
+    let awaiting = awaiting.find(|warning| warning.steps().any(|step| *step == Step::ReleaseBrake));
     let body = html! {
         (heading(title, format!("You can restore deleted photos for {time}.")))
         @if trash.braked {
@@ -67,6 +75,11 @@ async fn trash(page: Page) -> Shown {
                 h2 { "A lot was deleted at once" }
                 p.soft { "This computer erases nothing until you confirm. First restore anything that you deleted by mistake." }
                 (page.button("I meant to delete all this", "/trash/release", &[]))
+            }
+        } @else if let Some(warning) = awaiting {
+            section.card.stack {
+                p { (sentence(split_first(warning).0)) " Safelight never erases a copy that your rule needs." }
+                (page.button("Erase the spare copies", "/trash/release", &[]))
             }
         }
         @for lines in shown.chunk_by(|one, next| one.shoot == next.shoot && (one.shoot.is_some() || one.id == next.id)) {

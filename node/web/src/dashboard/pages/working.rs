@@ -44,7 +44,7 @@ pub fn is_lacking(page: &Page) -> bool {
 pub fn offer(form: &Form, page: &Page) -> Markup {
     html! {
         @if let Some(folder) = proposed().filter(|_| is_lacking(page)) {
-            (form.checkbox(item("Also make plain files for editing", format!("For this card and later ones, in {folder}")), "working", &folder, true))
+            (form.checkbox(item("Also copy the photos to a folder for editing", format!("For this card and later ones, in {folder}")), "working", &folder, true))
         }
     }
 }

@@ -12,7 +12,7 @@ use safelight_library::backlog::BacklogDoc;
 use super::top::Entry;
 use crate::dashboard::glance::Glance;
 use crate::dashboard::page::Page;
-use crate::dashboard::pages::{line, moving, recovery_plan};
+use crate::dashboard::pages::{line, moving, protect, recovery_plan};
 use crate::dashboard::task::{Asked, Task};
 use crate::fields::Fields;
 use crate::notice::{advised, details, pages_of, paragraph, sentence};
@@ -37,11 +37,16 @@ pub fn entries(page: &Page, glance: &Glance) -> Vec<Entry> {
 fn entry(page: &Page, glance: &Glance, item: &Item) -> Entry {
     let text = item.text();
     let mut pages = if page.may_decide() { pages_of(&text) } else { Vec::new() };
+    let first_gap = glance.status.not_backed_up.named.first().filter(|_| page.may_decide());
+    let put_back = first_gap
+        .filter(|_| item.cause == BACKLOG)
+        .and_then(|gap| protect::put_back_if_gone(page, &gap.path));
     let action = match item.cause.as_str() {
         RECOVERY if page.may_decide() => {
             pages.clear();
             html! { a.button href=(recovery_plan::HERE) { "Open your recovery" } }
         }
+        BACKLOG if put_back.is_some() => put_back.unwrap_or_default(),
         PAUSED if page.may_decide() => line::resume(page),
         UNREADABLE if page.is_owner() => {
             pages.clear();

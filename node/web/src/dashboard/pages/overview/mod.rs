@@ -150,7 +150,7 @@ fn without(glance: &Glance, place: &str) -> Markup {
         } @else if glance.status.silent.iter().any(|silent| silent.site != place) {
             p.busy { strong { "Every file comes back, once your other drives and computers are connected." } }
         } @else {
-            p.safe { strong { "Every file comes back" } " from the other places. Keep your 24 words away from " (place) "." }
+            p.safe { strong { "Every file comes back" } " from the other places, as long as your 24 words survive too." }
         }
     }
 }

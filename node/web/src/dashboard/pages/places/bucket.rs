@@ -22,11 +22,13 @@ use crate::frame::Refusal;
 use crate::notice::advised;
 use crate::widgets::{Tone, answer, heading, item, list};
 
+const RECONNECT: &str = "/places/bucket-again";
 const DAY_SECONDS: u64 = 86_400;
 
 pub fn routes() -> Routes {
     Router::new()
         .route("/places/bucket", get(new).merge(act(add)))
+        .route(RECONNECT, act(add))
         .route("/places/bucket/{id}", get(one))
         .route("/places/bucket-terms", act(change))
         .route(
@@ -62,11 +64,31 @@ fn choices(form: &Form, bucket: &BucketDoc) -> Markup {
     html! { (form.checkbox(lock, "lock", &seconds.to_string(), bucket.lock_seconds > 0)) (form.checkbox(whole, "whole", "yes", bucket.whole)) }
 }
 
+/// A form for each bucket that no running computer manages, as after a fire. Its limit and lock stay as they are.
+async fn reconnect(page: &Page) -> Shown {
+    let glance = page.glance().await?;
+    let is_unread = |bucket: &&BucketDoc| !bucket.retired && !bucket.tended_here && !bucket.tender_answers;
+    Ok(html! {
+        @for bucket in glance.status.buckets.iter().filter(|_| !page.is_vault()).filter(is_unread) {
+            section.card.narrow {
+                (page.form(RECONNECT, &|form| html! {
+                    h2 { "Connect to " (bucket.name) " again" }
+                    p.soft { "Enter the keys of " (bucket.address) ". This computer then manages that bucket." }
+                    (form.hidden("bucket", &bucket.address))
+                    (bucket_keys(form, false))
+                    button.button.main { "Connect to the bucket" }
+                }))
+            }
+        }
+    })
+}
+
 async fn new(page: Page) -> Shown {
+    let reconnect = reconnect(&page).await?;
     let fields = |form: &Form| {
         html! {
             (bucket_access(form, &Fields::default(), false))
-            (form.input("Storage limit, such as 2TB", "capacity").hint("Safelight never stores more than this. You pay only for what it uses."))
+            (form.input("Storage limit, such as 2TB", "capacity").hint("Required. Safelight never stores more than this. You pay only for what it uses."))
             @if page.is_vault() { (form.input("Invite", "invite").hint("Create an invite for a friend on the studio's Places page.")) }
             (choices(form, &BucketDoc::default()))
             (form.fold("more", "Advanced", &|| html! { div.row { (form.input("Place", "place").value("cloud")) (form.input("Name", "name").optional()) (form.input("Region", "region").optional()) } }))
@@ -74,7 +96,19 @@ async fn new(page: Page) -> Shown {
         }
     };
     let about = "At your provider, create a private bucket and keys for it. Your photos are encrypted, so the provider cannot see them.";
-    page.show("Add a bucket", html! { (heading("Add a bucket", about)) section.card.narrow { (page.form("/places/bucket", &fields)) } p { a href="/" { "Do this later" } } })
+    let form = || page.form("/places/bucket", &fields);
+    let body = html! {
+        @if reconnect.0.is_empty() {
+            (heading("Add a bucket", about))
+            section.card.narrow { (form()) }
+        } @else {
+            (heading("Add a bucket", "Your library has a bucket that no running computer manages."))
+            (reconnect)
+            section.card.narrow { (page.fold("new", "Add a different bucket", &|| html! { p.soft { (about) } (form()) })) }
+        }
+        p { a href="/" { "Do this later" } }
+    };
+    page.show("Add a bucket", body)
 }
 
 /// What is not ticked is left as it is.
