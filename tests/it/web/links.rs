@@ -161,7 +161,9 @@ fn a_link_shows_what_was_chosen_and_nothing_that_comes_later() {
     let updated = some.addresses(&some.addresses("", "/view")[0], "/file");
     assert_eq!((some.get(&updated[1]).text().as_str(), &listed(&cluster)["outdated"]), ("edited", &0.into()));
     assert_ne!(all.get("/zip").header("etag"), before.header("etag"));
-    cluster.ask("studio", &words!["send", "Late payers", "DCIM/IMG_1 (earlier 1).xmp"]).refused(&["no active link"]);
+    cluster
+        .ask("studio", &words!["send", "Late payers", "DCIM/IMG_1 (earlier 1).xmp"])
+        .refused(&["no active link"]);
     cluster.ask("studio", &words!["send", "payers"]).refused(&["Did you mean"]);
     cluster.ask("studio", &words!["delete", "Late payers"]).done();
     assert_eq!(all.get("").status, 410);

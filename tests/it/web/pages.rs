@@ -199,7 +199,7 @@ fn an_upload_that_waits_is_not_called_safe_and_its_folder_follows_the_shoot() {
     until_it_says(&owner, "/settings/folders", "Goes to Everyday");
     // Under such a name it waits ten minutes for its real one.
     assert_eq!(owner.send("PUT", "/dav/drop/ada/B.JPG.filepart", b"another").status, 201);
-    until_it_says(&owner, "/", "1 upload is not stored yet");
+    until_it_says(&owner, "/", "1 file from a phone or browser is received, but not in the library yet");
 }
 
 #[test]

@@ -119,8 +119,8 @@ fn secrets_are_read_as_editors_save_them() {
 fn pages_say_so_until_an_alert_is_set() {
     let (cluster, server) = (Cluster::easily_safe(), WebServer::start());
     let http = Http::of(&cluster, "studio");
-    let saying =
-        |words| ["/", "/settings", "/settings/alerts"].map(|path| http.get(path).text().contains(words));
+    let saying = |words| ["/settings", "/settings/alerts"].map(|path| http.get(path).text().contains(words));
+    let overview_asks = || http.get("/").text().contains("Set up alerts");
     let add = |how: &[OsString], secret: &str| {
         let saved: Vec<u8> =
             format!("\u{feff}{secret}\r\n").encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -132,9 +132,12 @@ fn pages_say_so_until_an_alert_is_set() {
             )
             .done();
     };
-    assert_eq!((saying("No alerts are set"), saying("tells you when")), ([true; 3], [false; 3]));
+    assert_eq!((saying("No alerts are set"), saying("tells you when")), ([true; 2], [false; 2]));
+    assert!(overview_asks());
     add(&words!["ping"], &server.url("/ping"));
-    assert_eq!((saying("sends no alerts"), saying("tells you when")), ([true; 3], [false; 3]));
+    assert_eq!((saying("sends no alerts"), saying("tells you when")), ([true; 2], [false; 2]));
+    assert!(overview_asks());
     add(&words!["ntfy", server.url("/")], "annas-phone");
-    assert_eq!((saying("o alerts"), saying("tells you when")), ([false; 3], [false, false, true]));
+    assert_eq!((saying("o alerts"), saying("tells you when")), ([false; 2], [false, true]));
+    assert!(!overview_asks());
 }

@@ -89,7 +89,7 @@ pub async fn receive(
     let body = html! {
         section.verdict.busy.narrow {
             h1 { (files) " " em { "received" } "." }
-            p { "Not in the library yet. Keep the originals until the overview shows that every shoot is safe." }
+            p { "Not in the library yet. Keep the originals until the overview shows that they are backed up." }
             div.row { a.button.main href="/" { "Overview" } a.button href="/add" { "Add more" } }
         }
     };

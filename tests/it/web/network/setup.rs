@@ -41,7 +41,9 @@ impl Nas {
     fn start(cluster: &Cluster, run: Command) -> Self {
         let container = Job::spawn(&cluster.place("logs"), run);
         let log = eventually(|| {
-            Some(container.said()).filter(|log| log.contains("a new one")).ok_or(container.said())
+            Some(container.said())
+                .filter(|log| log.contains("changes when Safelight restarts"))
+                .ok_or(container.said())
         });
         let port = Port::of(&between(&log, "THIS-MACHINE", "\n").into());
         let mut nas = Self { container, port, cookie: String::new() };

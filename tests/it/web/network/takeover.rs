@@ -93,7 +93,9 @@ fn after_a_fire_the_link_and_the_phone_work_again_until_a_lockout() {
     });
     let (client, _) = client_of_new(&cluster, &link);
     assert_eq!(client.get("/zip").status, 200);
-    assert!(Http::of(&cluster, "new").get("/recover/photos").text().contains("Taken over from studio"));
+    assert!(
+        Http::of(&cluster, "new").get("/recover/photos").text().contains("Settings from your old computer")
+    );
 
     assert_eq!(cluster.ask("new", &words!["lockout"]).done()["links"], 1);
     for removal in [

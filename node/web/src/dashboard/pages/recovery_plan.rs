@@ -127,7 +127,7 @@ async fn without_plan(page: &Page, glance: &Glance) -> Shown {
             @if let Some(open) = open { section.card.stack { (paragraph(open.text())) } }
             (job::running(page))
         }
-        section.card { (recover::copy_form(page, glance, true)) }
+        section.card { (recover::copy_form(page, glance, true)) (history::taken_over(page)) }
         (list("Notes from the recovery", &notes::recent(page.app().engine()), |note| paragraph(note)))
     };
     page.show("Recover", body)
