@@ -260,7 +260,7 @@ mod tests {
             assert!(page.contains(needed), "{needed}\n{page}");
         }
         assert!(page.lines().all(|line| line.chars().count() <= 84), "it is printed on paper\n{page}");
-        assert_eq!(page.matches("a phone's camera").count(), 2, "{page}");
+        assert_eq!(page.matches(" a phone").count(), 2, "{page}");
     }
 
     #[test]

@@ -3,10 +3,11 @@
 use std::fs;
 
 use super::proxy::{Fault, has};
-use super::server::Server;
+use super::server::{KEY_ID, SECRET, Server};
 use super::{first_evening, until_bucket, wedding};
 use crate::support::cluster::shoot_of;
-use crate::support::{Cluster, Tree, assert_same, column, disk, photos, warns};
+use crate::support::http::Http;
+use crate::support::{Cluster, Tree, assert_same, column, disk, eventually, photos, warns};
 use crate::words;
 
 /// A studio with a bucket and the shoot Spring, and a laptop that knows both.
@@ -260,5 +261,27 @@ fn giving_up_a_bucket_tells_of_the_work_that_it_may_hold() {
     let lost = cluster.ask("laptop", &words!["lost", "photos"]);
     assert!(lost.err.contains("do not delete it"), "{lost:#?}");
     cluster.ask("laptop", &server.add_words("photos", &[])).done();
+    assert_same(&card, &cluster.restore_all("laptop", "back", &[]).join("Wedding"));
+}
+
+#[test]
+fn the_page_asks_only_for_the_keys_of_a_bucket_that_no_computer_manages() {
+    let Some(server) = Server::start() else { return };
+    let mut cluster = with_laptop(&server);
+    let before = cluster.status("studio")["buckets"][0].clone();
+    switch_off(&mut cluster, "laptop");
+    let card = wedding_and_fire(&mut cluster);
+
+    let owner = Http::of(&cluster, "laptop");
+    eventually(|| {
+        let page = owner.get("/places/bucket").text();
+        if page.contains("Connect to photos again") { Ok(()) } else { Err(page) }
+    });
+    let address = before["address"].as_str().expect("an address");
+    owner.post("/places/bucket-again", &[("bucket", address), ("key_id", KEY_ID), ("secret_key", SECRET)]);
+    let status = cluster.until("laptop", "it has read the bucket", |status| {
+        status["buckets"][0]["tender"] == "laptop" && shoot_of(status, "Wedding").is_some()
+    });
+    assert_eq!(status["buckets"][0]["capacity_bytes"], before["capacity_bytes"]);
     assert_same(&card, &cluster.restore_all("laptop", "back", &[]).join("Wedding"));
 }

@@ -161,9 +161,7 @@ fn a_link_shows_what_was_chosen_and_nothing_that_comes_later() {
     let updated = some.addresses(&some.addresses("", "/view")[0], "/file");
     assert_eq!((some.get(&updated[1]).text().as_str(), &listed(&cluster)["outdated"]), ("edited", &0.into()));
     assert_ne!(all.get("/zip").header("etag"), before.header("etag"));
-    cluster
-        .ask("studio", &words!["send", "Late payers", "DCIM/IMG_1 (earlier 1).xmp"])
-        .refused(&["no active link"]);
+    cluster.ask("studio", &words!["send", "Late payers", "DCIM/IMG_1 (earlier 1).xmp"]).refused(&["no link"]);
     cluster.ask("studio", &words!["send", "payers"]).refused(&["Did you mean"]);
     cluster.ask("studio", &words!["delete", "Late payers"]).done();
     assert_eq!(all.get("").status, 410);
@@ -235,7 +233,7 @@ fn a_link_ends_when_it_is_told_to_or_its_time_is_over() {
     cluster.ask("studio", &end).done();
     drop(line.read_to_end(&mut came));
     assert!(came.len() < 64 << 20, "the download under way ends too");
-    cluster.ask("studio", &end).refused(&["no link"]);
+    cluster.ask("studio", &end).refused(&["no active link"]);
     cluster.until("studio", "the other has expired", |_| listed(&cluster).is_null());
     for mut client in [client, late] {
         assert_eq!(

@@ -46,7 +46,7 @@ impl OtherBacklogDoc {
             ),
             (true, true) => notice!(
                 "backlog-elsewhere",
-                "{} has {} not backed up. Keep the originals. To see why, check that computer: {}",
+                "{} has {} not backed up. Keep the originals, and open Safelight on that computer. It shows the reason: {}",
                 public(&name),
                 public(&files),
                 Step::Status.there()

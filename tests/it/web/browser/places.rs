@@ -55,7 +55,7 @@ fn places_are_checked_added_retired_and_shut_out() {
         .fill("The six digits", between(&said, "code is ", "."))
         .look("place-studio")
         .click("Let it in")
-        .see("studio in: done");
+        .see("Approving a studio: done");
     joining.finish().done();
 
     cluster.stop("friend");

@@ -52,7 +52,7 @@ fn the_overview_of_a_safe_library_is_pictured() {
     cluster.ask("studio", &words!["notify", "add", "webhook", hook.url("/"), "--secret-file", key]).done();
     cluster.ask("studio", &words!["notify", "test"]).done();
     cluster.ask("studio", &words!["kit", "--phrase-file", cluster.phrase()]).done();
-    cluster.ask("studio", &words!["config", "working.folder", cluster.place("edits")]).done();
+    cluster.ask("studio", &words!["config", "working.folder", cluster.place("Pictures")]).done();
     for (seed, (shoot, day, colours)) in (1u8..).zip(SHOOTS) {
         let (card, pixels) = (cluster.place(shoot), landscape(colours, seed.into()));
         for number in 0..30 + 7 * seed {
@@ -75,5 +75,10 @@ fn the_overview_of_a_safe_library_is_pictured() {
     let loaded =
         "return [...document.querySelectorAll('#overview img')].filter((one) => one.naturalWidth).length";
     eventually(|| (browser.run(loaded) == SHOOTS.len()).then_some(()).ok_or("the covers are missing".into()));
+    // The test's temporary folder stands for the user's home.
+    browser.run(
+        "const line = document.querySelector('#protected li small');
+         line.textContent = line.textContent.replace(/\\/.*\\//, '~/');",
+    );
     browser.screenshot("readme");
 }
