@@ -24,7 +24,6 @@ use super::concerns::BACKLOG;
 use super::document::StatusDoc;
 
 pub const PAUSED: &str = "paused";
-const BUCKET_UNREAD: &str = "bucket-unread";
 pub const TEST_FAILED: &str = "restore-test-failed";
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -116,8 +115,7 @@ impl Summary {
         warnings::merge_duplicates(&mut items);
         absent::add(status, circumstances, &mut items);
         items.extend(unexplained_risk(status, &items));
-        // Until an unread bucket is added again, its photos look unreadable and a recovery cannot continue.
-        items.sort_by_key(|item| (item.urgency, item.cause != BUCKET_UNREAD));
+        items.sort_by_key(|item| (item.urgency, !warnings::comes_first(&item.cause)));
 
         let (tone, subject, state) = headline::choose(status, circumstances, &items);
         if let Some(first) = items.first_mut().filter(|first| *first.line == format!("{subject} {state}.")) {

@@ -129,3 +129,17 @@ fn every_cause_of_risk_is_red_and_has_an_item() {
         assert_eq!((summary.tone, summary.items[0].urgency), (Tone::Risk, Urgency::Urgent), "{cause}");
     }
 }
+
+#[test]
+fn a_cause_comes_before_its_consequences() {
+    let mut moving = status("safe", &[shoot("Smith", 3, "safe")]);
+    moving.warnings.push(notice!("working-files-missing", "4 files are missing. They are in your backup"));
+    moving.warnings.push(notice!("moving", "Do not wipe tower yet. Fetch your other folders"));
+    assert_eq!(lines(&summarize(&moving)), ["Do not wipe tower yet.", "4 files are missing."]);
+
+    let mut unreadable = shoot("Smith", 3, "at-risk");
+    unreadable["readable_now"] = false.into();
+    let mut recovering = status("at-risk", &[unreadable]);
+    recovering.warnings.push(notice!("bucket-unread", "No computer reads the bucket. Add it again"));
+    assert_eq!(lines(&summarize(&recovering))[0], "No computer reads the bucket.");
+}

@@ -26,6 +26,7 @@ const OPEN_RECOVERY: &[&str] = &[
     RECOVERY_RUNS,
 ];
 const MOVE_STEPS: &[&str] = &["hand-over", "moving", MAY_WIPE];
+const BUCKET_UNREAD: &str = "bucket-unread";
 const MISSING_FILES: &[&str] = &["folder-files-missing", "working-files-missing"];
 
 /// Warnings that can be the reason why the library is at risk. They are more specific than the shoots' own remedy.
@@ -107,7 +108,7 @@ const DUPLICATES: [(&[&str], &[&str]); 6] = [
             shoots::NO_ORIGINALS,
         ],
     ),
-    (&[super::BUCKET_UNREAD], &["bucket-out-of-reach"]),
+    (&[BUCKET_UNREAD], &["bucket-out-of-reach"]),
     (MISSING_FILES, &[ORIGINALS_MISSING]),
     (&["ransomware"], &["folder-files-missing", "working-files-missing", ORIGINALS_MISSING, BACKLOG]),
     (&[BACKLOG], &["watched-folder", "working-folder", "uploads-waiting"]),
@@ -127,6 +128,12 @@ pub(super) fn items(status: &StatusDoc, circumstances: &Circumstances) -> Vec<It
         }
     }
     items
+}
+
+/// Whether other items are often mere consequences of this cause: photos look unreadable until an unread bucket is added again,
+/// and files are missing until a move to a new computer is finished.
+pub(super) fn comes_first(cause: &str) -> bool {
+    cause == BUCKET_UNREAD || MOVE_STEPS.contains(&cause)
 }
 
 /// A warning that no list names is advice, so that it is shown with its button.
