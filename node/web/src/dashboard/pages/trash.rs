@@ -79,7 +79,7 @@ async fn trash(page: Page) -> Shown {
         } @else if let Some(warning) = awaiting {
             section.card.stack {
                 p { (sentence(split_first(warning).0)) " Safelight never erases a copy that your rule needs." }
-                (page.button("Erase the spare copies", "/trash/release", &[]))
+                (page.button("Let Safelight erase them", "/trash/release", &[]))
             }
         }
         @for lines in shown.chunk_by(|one, next| one.shoot == next.shoot && (one.shoot.is_some() || one.id == next.id)) {
