@@ -2,6 +2,7 @@
 
 use rand_chacha::rand_core::Rng;
 use safelight_common::{Failure, notice};
+use safelight_drive::DriveError;
 use safelight_engine::writer::VolumeFault;
 use safelight_proto::catalog::{Catalog, Extent};
 use safelight_proto::limit::{EXTENTS_MAX, THUMBNAIL_BYTES};
@@ -15,6 +16,9 @@ use super::stream::{Fault, Stream, Written};
 use super::survey::Source;
 use super::worker::Worker;
 use crate::index;
+
+/// How often in a row a batch is planned again on a drive whose room another writer has taken.
+const MAX_LOST_RACES: u32 = 3;
 
 /// Why no file can be taken in as things are.
 #[derive(Debug)]
@@ -136,6 +140,7 @@ impl Worker {
         index::enter(&self.library.engine, roll, hash, &catalog.entries);
         self.known.note(roll, hash, &catalog.entries);
         self.crowded.clear();
+        self.lost_races = 0;
         self.age.begin_roll();
         self.has_waited_in_vain &=
             catalog.entries.iter().all(|entry| entry.extents.iter().all(|extent| extent.roll.is_some()));
@@ -188,15 +193,19 @@ impl Worker {
     /// Drops the batch because a volume failed. Its files are to be read again.
     pub(super) fn give_up(&mut self, fault: VolumeFault) -> Result<Vec<Source>, Failure> {
         let VolumeFault { volume, error } = fault;
-        self.reporter.notice(notice!(
-            "A drive failed, so its photos are being imported again onto your other drives: {}",
-            error.notice()
-        ));
         self.last_fault = error.notice();
-        match error.is_full() {
-            true => self.crowded.insert(volume),
-            false => self.broken.insert(volume),
-        };
+        if matches!(error, DriveError::Full { .. }) && self.lost_races < MAX_LOST_RACES {
+            // Another writer took room between the plan and the write. The next plan measures the room again, so the drive
+            // stays in use. It may be the only one.
+            self.lost_races += 1;
+        } else {
+            self.reporter.notice(notice!(
+                "A drive failed, so its photos are being imported again onto your other drives: {}",
+                error.notice()
+            ));
+            let avoided = if error.is_full() { &mut self.crowded } else { &mut self.broken };
+            avoided.insert(volume);
+        }
         self.drop_pieces();
         self.forget_identities();
         self.beside = self.batch.before.clone();

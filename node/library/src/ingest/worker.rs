@@ -52,6 +52,8 @@ pub struct Worker {
     /// Volumes that failed: for good, or until a batch was stored without them, where they were only full.
     pub(super) broken: BTreeSet<VolumeId>,
     pub(super) crowded: BTreeSet<VolumeId>,
+    /// How often a batch has lost its room to another writer since one was last stored.
+    pub(super) lost_races: u32,
     /// What the last of them said.
     pub(super) last_fault: Notice,
     pub(super) ingested_ms: u64,
@@ -104,6 +106,7 @@ impl Worker {
             done: Totals::default(),
             broken: BTreeSet::new(),
             crowded: BTreeSet::new(),
+            lost_races: 0,
             last_fault: Notice::default(),
             ingested_ms: wall_millis(),
             first: Vec::new(),
