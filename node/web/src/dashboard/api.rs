@@ -25,11 +25,9 @@ pub fn routes() -> Routes {
 
 async fn start(page: Page, body: Body) -> Result<Response, Refusal> {
     let request = body::command(body, FORM_TIME).await?;
-    let (patience, task) = (
-        request.patience(),
-        Task::new("Running a command from another program", "/activity", request.command),
-    );
-    let begun = page.dashboard.jobs.start(&page, task, patience).await?;
+    let timeout = request.patience();
+    let task = Task::new("Running a command from another program", "/activity", request.command);
+    let begun = page.dashboard.jobs.start(&page, task, timeout).await?;
     Ok((StatusCode::CREATED, [(LOCATION, format!("/api/v1{}", begun.url()))], Json(begun.job.now()))
         .into_response())
 }

@@ -41,6 +41,11 @@ impl Card {
         is_swapped
     }
 
+    /// Whether whole cards were read and none of them is mounted now, so that later changes cannot be seen.
+    pub async fn was_pulled(&self) -> bool {
+        self.is_whole && mounts_of(&self.request).await.is_empty()
+    }
+
     /// Whether [`Self::was_swapped`] has ever been true.
     pub fn has_seen_another(&self) -> bool {
         self.has_seen_another.load(Ordering::Relaxed)

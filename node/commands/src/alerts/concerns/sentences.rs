@@ -13,7 +13,7 @@ use crate::overview::buckets::BucketDoc;
 use crate::overview::warnings;
 
 impl Picture<'_> {
-    /// What a message says of an event: what happened, whether the photos are safe, and what to do.
+    /// Builds the alert text for one event.
     pub fn line(&self, due: &Due) -> Line {
         let (about, text) = match due.id.kind {
             Kind::ShootAtRisk => self.of_shoot(due),
@@ -117,7 +117,8 @@ impl Picture<'_> {
             return (id, format!("{} {}", of_bucket(bucket, due), self.photos()));
         }
         let name = format!("{} at {}", plain(&drive.name), plain(&drive.site));
-        let (photos, years) = (self.photos(), age(drive.age_days.unwrap_or_default()));
+        let photos = self.photos();
+        let years = age(drive.age_days.unwrap_or_default());
         let text = match (due.id.kind, due.phase == Phase::Over) {
             (Kind::DriveFailing, false) => format!(
                 "{name} cannot be read or found. {photos} Check its cable and power. If it is gone for good: {}",
@@ -247,7 +248,7 @@ fn of_phrase(phase: Phase) -> String {
     }
 }
 
-/// With a full stop, and nothing on the screen that is not seen.
+/// Replaces control characters, and adds a full stop if there is none.
 fn sentence(text: &str) -> String {
     let text = plain(text.trim());
     if text.ends_with(['.', '!', '?']) { text } else { text + "." }

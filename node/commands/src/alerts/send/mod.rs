@@ -1,4 +1,4 @@
-//! Carries one message in one way. Each attempt ends within [`PATIENCE`], whatever the other side does.
+//! Carries one message in one way. Each attempt ends within [`SEND_TIMEOUT`], whatever the other side does.
 
 mod mail;
 pub mod web;
@@ -13,7 +13,7 @@ use super::message::Message;
 use super::ways::How;
 
 /// An attempt that takes longer has failed.
-const PATIENCE: Duration = Duration::from_secs(30);
+const SEND_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Sends a message; a failure says in a sentence what is wrong.
 pub async fn send(how: &How, message: &Message) -> Result<(), Notice> {
@@ -26,6 +26,6 @@ pub async fn send(how: &How, message: &Message) -> Result<(), Notice> {
             How::Ntfy { .. } | How::Webhook { .. } | How::Ping { .. } => web::send(how, message).await,
         }
     };
-    let late = |_| notice!("the server did not answer within {} seconds", public(&PATIENCE.as_secs()));
-    tokio::time::timeout(PATIENCE, sent).await.map_err(late)?
+    let late = |_| notice!("the server did not answer within {} seconds", public(&SEND_TIMEOUT.as_secs()));
+    tokio::time::timeout(SEND_TIMEOUT, sent).await.map_err(late)?
 }

@@ -66,11 +66,19 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
     let new_files = card.new_files().await;
     if new_files > 0 {
         let subject = format!("The card has {}.", counted(new_files, "new file", "new files"));
-        let about = "They were written after this import began. Read the card again to back them up.";
+        let about =
+            "The card has changed since this import began. Read it again to back up everything on it.";
         return Ok(
             html! { (answer(Tone::Risk, &subject, "Keep the card", about)) section.card.stack { (again) } },
         );
     }
+    let which = if card.was_pulled().await {
+        format!(
+            "The card is no longer in the reader, so this covers only the photos that were imported. {which}"
+        )
+    } else {
+        which
+    };
     // People format a card long after its job has ended, so it is judged whenever it is shown.
     let contents = begun.card.get().cloned().unwrap_or_default();
     let import = page.app().library().backlog.card_import_of(&contents.suspects);

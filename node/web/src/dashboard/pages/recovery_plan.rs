@@ -148,7 +148,7 @@ fn is_waiting(plan: &RecoveryDoc) -> bool {
     })
 }
 
-/// What is back, what comes next, how long that takes, and what the owner has to do.
+/// Renders a confirmed recovery: its progress, the time left, and the owner's next step.
 fn under_way(page: &Page, glance: &Glance, plan: &RecoveryDoc, progress: &RecoveryProgress) -> Markup {
     let total: u64 =
         plan.folders.iter().filter(|one| one.state == FolderState::Restoring).map(|one| one.bytes).sum();
